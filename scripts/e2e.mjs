@@ -16,7 +16,7 @@ const usage = `usage: npm run e2e -- containers           the cluster in docker 
 The cluster as processes is part of npm test.`;
 
 const [suite, ...selectedCases] = process.argv.slice(2);
-const environments = {
+const suiteSetups = {
   containers: prepareContainers,
   failover: () => ({ KUBELAB_SCENARIOS: selectedCases.join(' ') }),
   swarm: prepareSwarm,
@@ -24,7 +24,7 @@ const environments = {
   incidents: () => ({ ...prepareImage(), KUBELAB_ROWS: selectedCases.join(' ') }),
   vm: () => ({ ...prepareSwarm(), KUBELAB_SCENARIOS: selectedCases.join(' ') }),
 };
-if (!Object.hasOwn(environments, suite)) fail(usage, 2);
+if (!Object.hasOwn(suiteSetups, suite)) fail(usage, 2);
 prepare();
 const testFile = `e2e/dist/${suite}/${suite}.test.js`;
 const hasMatrix = suite === 'incidents' || (suite === 'containers' && process.env.KUBELAB_BRIEF !== '1');
@@ -32,7 +32,7 @@ const limitSeconds = hasMatrix || suite === 'failover' ? 7200 : 2400;
 const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
 if (!Number.isInteger(repetitions) || repetitions < 1)
   fail('KUBELAB_REPEAT must be a positive whole number', 2);
-const env = { ...testEnvironment(), ...environments[suite]() };
+const env = { ...testEnvironment(), ...suiteSetups[suite]() };
 if (suite === 'swarm') {
   // Bypasses runTests, whose SIGKILL would keep isolate.sh from cleaning up.
   runOrExit('bash', ['e2e/swarm/isolate.sh', process.execPath, '--enable-source-maps', testFile], {

@@ -11,7 +11,7 @@ export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 /** Installs all packages, checks the types and compiles the tests. */
 export function compile() {
   install();
-  const hash = hashOf(sources().filter((path) => /\.(c?ts|tsx|json)$/.test(path)));
+  const hash = hashFileStats(sources().filter((path) => /\.(c?ts|tsx|json)$/.test(path)));
   runIfStale('node_modules/.kubelab-compiled', hash, () => {
     printStatus('compiling ...');
     run(
@@ -25,7 +25,7 @@ export function compile() {
 /** Builds the programs and the dashboard, without development packages or a type check. */
 export function prepareCluster() {
   install({ development: false });
-  const hash = hashOf(sources());
+  const hash = hashFileStats(sources());
   const outputs = ['dist/kubelab.mjs', 'services/dashboard/dist/site/index.html'];
   const stamp = 'node_modules/.kubelab-built';
   if (!outputs.every((path) => existsSync(join(root, path)))) rmSync(join(root, stamp), { force: true });
@@ -109,8 +109,8 @@ function hashOfLock() {
     .digest('hex');
 }
 
-/** The compiled entry point of a workspace, for example `entry('sim')`. */
-export function entry(workspace) {
+/** The compiled entry point of a workspace, for example `entryPointOf('sim')`. */
+export function entryPointOf(workspace) {
   return join(root, workspace === 'cli' ? 'dist/kubelab.mjs' : `${workspace}/dist/src/main.js`);
 }
 
@@ -168,7 +168,7 @@ function sources() {
  * A hash of names, sizes and modification times, which is faster than reading the contents. It stays the same
  * if the checkout is moved, or copied with its times.
  */
-function hashOf(files) {
+function hashFileStats(files) {
   const hash = createHash('sha256');
   for (const file of files) {
     const stats = statSync(file, { throwIfNoEntry: false });

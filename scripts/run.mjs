@@ -1,6 +1,6 @@
 // `node scripts/run.mjs WORKSPACE ARGS...`: prepares the project, then runs the workspace's main with ARGS.
 import { pathToFileURL } from 'node:url';
-import { entry, prepare } from './prepare.mjs';
+import { entryPointOf, prepare } from './prepare.mjs';
 
 const [workspace, ...args] = process.argv.slice(2);
 if (workspace === undefined) {
@@ -8,5 +8,5 @@ if (workspace === undefined) {
   process.exit(2);
 }
 prepare();
-process.argv.splice(1, process.argv.length, entry(workspace), ...args);
-await import(pathToFileURL(entry(workspace)).href);
+process.argv.splice(1, process.argv.length, entryPointOf(workspace), ...args);
+await import(pathToFileURL(entryPointOf(workspace)).href);

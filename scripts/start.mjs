@@ -1,6 +1,6 @@
 // `npm start [-- FLAGS]`: prepares the project, then runs `kubelab up FLAGS` in this process.
 import { pathToFileURL } from 'node:url';
-import { entry, prepareCluster } from './prepare.mjs';
+import { entryPointOf, prepareCluster } from './prepare.mjs';
 
 // Refuse Windows before the slow installation starts.
 if (process.platform === 'win32') {
@@ -10,5 +10,5 @@ if (process.platform === 'win32') {
   process.exit(1);
 }
 prepareCluster();
-process.argv.splice(1, process.argv.length, entry('cli'), 'up', ...process.argv.slice(2));
-await import(pathToFileURL(entry('cli')).href);
+process.argv.splice(1, process.argv.length, entryPointOf('cli'), 'up', ...process.argv.slice(2));
+await import(pathToFileURL(entryPointOf('cli')).href);

@@ -29,10 +29,10 @@ export function measureFirstStart(checkout: string): [title: string, seconds: nu
   };
   try {
     cloneCommit({ root: checkout, commit: 'HEAD', folder });
-    const firstSeconds = timeStart();
+    const firstStartSeconds = timeStart();
     appendFileSync(join(folder, 'services/scheduler/src/scheduler.ts'), 'void 0;\n');
     return [
-      ['new clone to ready cluster, s', firstSeconds],
+      ['new clone to ready cluster, s', firstStartSeconds],
       ['edit a service and start again, s', timeStart()],
     ];
   } finally {

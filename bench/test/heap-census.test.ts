@@ -1,5 +1,5 @@
 import t from 'tap';
-import { sumBytesByRetainer, type HeapSnapshot, heapGrowth } from '../src/memory/heap-census.js';
+import { sumBytesByRetainer, type HeapSnapshot, computeHeapGrowth } from '../src/memory/heap-census.js';
 
 const strings = ['', 'Cache', 'Map', '#entries', 'table'];
 
@@ -32,7 +32,7 @@ function snapshotWith(tableBytes: number): HeapSnapshot {
 }
 
 t.test('growth is attributed to the field that retains it', async (t) => {
-  t.strictSame(heapGrowth(sumBytesByRetainer(snapshotWith(1_000)), sumBytesByRetainer(snapshotWith(101_000))), {
+  t.strictSame(computeHeapGrowth(sumBytesByRetainer(snapshotWith(1_000)), sumBytesByRetainer(snapshotWith(101_000))), {
     beforeBytes: 1_048,
     afterBytes: 101_048,
     retainers: [{ name: 'Cache.#entries', growthBytes: 100_000 }],

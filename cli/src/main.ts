@@ -25,8 +25,8 @@ import { keyboardSignals, onInterrupt, handleOutputFailure, withCleanUp } from '
 import { createProgram } from './program.js';
 
 const noLog = { level: 'silent', destination: { write: () => undefined } } as const;
-const entry = fileURLToPath(import.meta.url);
-const root = resolve(dirname(entry), '../../..');
+const entryFile = fileURLToPath(import.meta.url);
+const root = resolve(dirname(entryFile), '../../..');
 /** npm runs scripts in the project's root directory. INIT_CWD has the user's directory. */
 const workingDirectory = process.env.INIT_CWD ?? process.cwd();
 const dataDirectory = defaultDataDirectory({ root, home: homedir(), exists: existsSync });
@@ -67,11 +67,11 @@ function runForeground(...[command, args, env]: Parameters<CommandHost['runForeg
   const forwardSignal = (signal: NodeJS.Signals = 'SIGTERM') => {
     if (!(keyboardSignals.includes(signal) && [0, 1, 2].some(isatty))) child.kill(signal);
   };
-  const exited = new Promise<number>((done, reject) => {
+  const exitCode = new Promise<number>((done, reject) => {
     child.on('error', reject);
     child.on('exit', (code, signal) => done(signal === null ? (code ?? 1) : 130));
   });
-  return withCleanUp(forwardSignal, () => exited);
+  return withCleanUp(forwardSignal, () => exitCode);
 }
 
 /** Limit for standard input. Manifests are smaller than this. */
@@ -133,7 +133,7 @@ const host: CommandHost = {
   version: versionOf(readFileSync(join(root, 'package.json'), 'utf8')),
   example,
   dataDirectory,
-  cliEntry: process.argv[1] ?? entry,
+  cliEntry: process.argv[1] ?? entryFile,
   pid: process.pid,
   platform: process.platform,
   uid: process.getuid?.(),

@@ -5,7 +5,7 @@ import { Command, CommanderError } from 'commander';
 import type { ActionHost } from './actions/action-host.js';
 import * as actions from './actions/in-tab.js';
 import { addChaosCommand } from './commands/chaos.js';
-import { exerciseCommands } from './commands/exercise.js';
+import { defineExerciseCommand } from './commands/exercise.js';
 import { addHistoryCommand } from './commands/history.js';
 import { addIncidentsCommand } from './commands/incidents.js';
 import { addKillCommand, otherControlCommands } from './commands/kill.js';
@@ -109,7 +109,7 @@ function createTabProgram(tabHost: TabHost, withCode: (work: Promise<number>) =>
     addVerdictCommand,
     scenarioCommands(),
     addChaosCommand,
-    exerciseCommands(),
+    defineExerciseCommand(),
   ];
   for (const addCommand of commandAdders) addCommand(program, host, () => host.dataDirectory, withCode);
   pointToHelp(program, program.name());

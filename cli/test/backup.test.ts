@@ -21,7 +21,7 @@ import { VolumeSaver } from '../src/features/backup/volume-saver.js';
 
 const world = createRealWorld({ host: 'test' });
 const manifest = { version: '1.0.0', created: '2026-12-01T10:00:00.000Z', withVolumes: true };
-const entry = (path: string, type: 'directory' | 'file' | 'symlink') =>
+const makeEntry = (path: string, type: 'directory' | 'file' | 'symlink') =>
   tarHeader({
     path,
     type,
@@ -37,16 +37,16 @@ function buildArchive(...entries: Buffer[]): Promise<Buffer> {
   return buffer(writeArchive({ manifest, snapshot, volumes: Readable.from(entries), gaps: () => ['a gap'] }));
 }
 
-function fileOf(bytes: Buffer): OpenFile {
+function makeFile(bytes: Buffer): OpenFile {
   const read = async (position: number, length: number) => bytes.subarray(position, position + length);
   return { path: 'lab.tar', sizeBytes: bytes.length, read, close: async () => {} };
 }
 
 t.test('a backup is a tar archive whose parts can be read back', async (t) => {
-  const secondVolume = [entry('volumes/b', 'directory'), entry(`volumes/b/${'n'.repeat(200)}`, 'file')];
-  const bytes = await buildArchive(entry('volumes/a', 'directory'), ...secondVolume);
+  const secondVolume = [makeEntry('volumes/b', 'directory'), makeEntry(`volumes/b/${'n'.repeat(200)}`, 'file')];
+  const bytes = await buildArchive(makeEntry('volumes/a', 'directory'), ...secondVolume);
   t.equal(execFileSync('tar', ['-xOf', '-', 'snapshot.db'], { input: bytes, encoding: 'utf8' }), 'snapshot');
-  const archive = await readArchive(fileOf(bytes));
+  const archive = await readArchive(makeFile(bytes));
   t.strictSame([archive.manifest, archive.gaps], [manifest, ['a gap']]);
   t.equal(Buffer.from(await archive.snapshot.read(0, 100)).toString(), 'snapshot');
   t.strictSame([...archive.volumes.keys()], ['volumes/a', 'volumes/b']);
@@ -57,9 +57,9 @@ t.test('a backup is a tar archive whose parts can be read back', async (t) => {
 });
 
 t.test('corrupted, truncated, non-backup and newer-format files are rejected', async (t) => {
-  const bytes = await buildArchive(entry('volumes/a', 'directory'));
+  const bytes = await buildArchive(makeEntry('volumes/a', 'directory'));
   const readError = (content: Buffer) =>
-    readArchive(fileOf(content)).then(
+    readArchive(makeFile(content)).then(
       () => 'accepted',
       (error: Error) => `${error.name}: ${error.message}`,
     );
@@ -76,12 +76,12 @@ t.test('corrupted, truncated, non-backup and newer-format files are rejected', a
   t.match(await readError(Buffer.from('kind: Pod\n')), /is neither a kubelab backup/);
   const newer = Buffer.from(bytes.toString('latin1').replace('"format": 1', '"format": 2'), 'latin1');
   t.match(await readError(newer), /written by a newer version/);
-  const top = entry('volumes/a', 'directory');
+  const top = makeEntry('volumes/a', 'directory');
   for (const entries of [
-    [entry('pki/ca.key', 'file')],
-    [top, entry('volumes/a/../../pki', 'directory')],
-    [top, entry('volumes/a/etc', 'symlink'), entry('volumes/a/etc/new', 'file')],
-    [top, entry('volumes/b', 'directory'), top],
+    [makeEntry('pki/ca.key', 'file')],
+    [top, makeEntry('volumes/a/../../pki', 'directory')],
+    [top, makeEntry('volumes/a/etc', 'symlink'), makeEntry('volumes/a/etc/new', 'file')],
+    [top, makeEntry('volumes/b', 'directory'), top],
   ])
     t.match(
       await readError(await buildArchive(...entries)),
@@ -147,11 +147,11 @@ t.test('a volume in any state is saved or named', async (t) => {
       isFolderShared,
       present: async () => remaining,
       read: async function* (_node, { volume }) {
-        if (pathsWithData.includes(volume)) yield { head: null, payload: entry(volume, 'directory') };
+        if (pathsWithData.includes(volume)) yield { head: null, payload: makeEntry(volume, 'directory') };
         if (volume === 'volumes/Bound') yield { head: { isGap: true, text: 'shrank' }, payload: Buffer.of() };
       },
     });
-    await buffer(saver.entries([...remaining, ...deletedDuringBackup]));
+    await buffer(saver.readEntries([...remaining, ...deletedDuringBackup]));
     t.strictSame([...saver.saved], pathsWithData);
     t.strictSame(
       saver.gaps.toArray().map((gap) => /(\w+):/.exec(gap)?.[1]),
@@ -162,16 +162,16 @@ t.test('a volume in any state is saved or named', async (t) => {
 });
 
 /**
- * Returns the calls of a restore in which the step `failing` throws. `signal at STEP` interrupts that step
+ * Returns the calls of a restore in which the step `failingStep` throws. `signal at STEP` interrupts that step
  * instead.
  */
-async function recordRestoreCalls(t: Test, failing: string, reason?: RegExp): Promise<string> {
+async function recordRestoreCalls(t: Test, failingStep: string, reason?: RegExp): Promise<string> {
   const calls: string[] = [];
   const interruption = new AbortController();
   const makeStep = (name: string) => async () => {
     calls.push(name);
-    if (failing === `signal at ${name}`) interruption.abort();
-    if (name === failing) throw new Error('it fails');
+    if (failingStep === `signal at ${name}`) interruption.abort();
+    if (name === failingStep) throw new Error('it fails');
   };
   const stepsOf = (name: string) => ({ unstage: makeStep(`unstage ${name}`), install: makeStep(`install ${name}`) });
   const site: RestoreDriver = {

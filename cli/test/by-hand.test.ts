@@ -9,10 +9,10 @@ import { kubectlAddress } from '@kubelab/supervisor/cluster';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { findCertificateDefect } from '../src/features/by-hand/certificate-defect.js';
-import type { ComponentFacts, Facts } from '../src/features/by-hand/contract.js';
+import type { ComponentFacts, ClusterFacts } from '../src/features/by-hand/contract.js';
 import {
   emptyCluster,
-  flagsByHand,
+  buildComponentFlags,
   possibleInstances,
   requireInstance,
   withInstance,
@@ -22,16 +22,16 @@ import { findComponentProcesses } from '../src/features/by-hand/processes.adapte
 import { progressOf, steps } from '../src/features/by-hand/steps.js';
 
 const world = createRealWorld({ host: 'test' });
-const empty = emptyCluster(10_443, '/checkout/.kubelab-hand');
+const clusterWithoutComponents = emptyCluster(10_443, '/checkout/.kubelab-hand');
 const up = { isAdded: true, pid: 100, status: { ready: true, role: 'serving' } };
-const down = { isAdded: true };
+const stoppedState = { isAdded: true };
 const etcdAndApiserver = { 'etcd-raft-0': up, 'apiserver-0': up };
 
 /** Describes a cluster that has only the given components. */
-function facts(overrides: Readonly<Record<string, Partial<ComponentFacts>>>): Facts {
+function makeFacts(overrides: Readonly<Record<string, Partial<ComponentFacts>>>): ClusterFacts {
   const absentState = { isAdded: false, isLearner: false, isStatic: false };
   return {
-    components: possibleInstances(empty).map(({ name, description: { kind } }) => ({
+    components: possibleInstances(clusterWithoutComponents).map(({ name, description: { kind } }) => ({
       name,
       kind,
       ...absentState,
@@ -40,7 +40,7 @@ function facts(overrides: Readonly<Record<string, Partial<ComponentFacts>>>): Fa
   };
 }
 
-const startError = (clusterFacts: Facts, name: string) => startProblem(clusterFacts, factsOf(clusterFacts, name));
+const startError = (clusterFacts: ClusterFacts, name: string) => startProblem(clusterFacts, factsOf(clusterFacts, name));
 
 t.test('the steps are the numbered sections of the guide', async (t) => {
   const guide = readFileSync(new URL('../../../docs/start/by-hand.md', import.meta.url), 'utf8');
@@ -51,13 +51,13 @@ t.test('the steps are the numbered sections of the guide', async (t) => {
 });
 
 t.test('the next step follows the last finished step; only required steps count as skipped', async (t) => {
-  t.match(progressOf(facts({})).nextStep, { number: 2 });
+  t.match(progressOf(makeFacts({})).nextStep, { number: 2 });
   const objects = { hasDeployment: true, hasNode: true, hasBoundPod: false };
   t.match(
-    progressOf({ ...facts({ ...etcdAndApiserver, 'controller-manager-0': up }), objects }).nextStep?.command,
+    progressOf({ ...makeFacts({ ...etcdAndApiserver, 'controller-manager-0': up }), objects }).nextStep?.command,
     /binding \|/,
   );
-  const clusterFacts = facts({ ...etcdAndApiserver, 'controller-manager-0': up, 'node-1': up });
+  const clusterFacts = makeFacts({ ...etcdAndApiserver, 'controller-manager-0': up, 'node-1': up });
   t.match(progressOf(clusterFacts).nextStep, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
   t.strictSame(problemsOf(clusterFacts), [
     "step 8 (The scheduler) was skipped, so pods are not scheduled: 'kubelab by-hand start scheduler-0'",
@@ -68,10 +68,10 @@ t.test(
   'the check names a component that is down, unresponsive or not ready, and a port in use',
   async (t) => {
     const apiserverProblems = (state: Partial<ComponentFacts>) =>
-      problemsOf(facts({ ...etcdAndApiserver, 'apiserver-0': state })).join('\n');
+      problemsOf(makeFacts({ ...etcdAndApiserver, 'apiserver-0': state })).join('\n');
     t.equal(apiserverProblems(up), '');
     t.match(
-      apiserverProblems({ ...down, lastError: 'no space' }),
+      apiserverProblems({ ...stoppedState, lastError: 'no space' }),
       /^apiserver-0 is not running \(no space\).*start apiserver-0'$/,
     );
     t.match(apiserverProblems({ ...up, status: undefined }), /^apiserver-0 is running but not responding/);
@@ -81,7 +81,7 @@ t.test(
     );
     t.match(apiserverProblems({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);
     t.match(
-      problemsOf(facts({ ...etcdAndApiserver, 'apiserver-0': { ...down, isStatic: true } })).join(),
+      problemsOf(makeFacts({ ...etcdAndApiserver, 'apiserver-0': { ...stoppedState, isStatic: true } })).join(),
       /start node-1'/,
     );
   },
@@ -89,10 +89,10 @@ t.test(
 
 t.test('a learner does not count for the quorum, and a promoted member does', async (t) => {
   t.equal(
-    startError(facts({ ...etcdAndApiserver, 'etcd-raft-1': { ...down, isLearner: true } }), 'scheduler-0'),
+    startError(makeFacts({ ...etcdAndApiserver, 'etcd-raft-1': { ...stoppedState, isLearner: true } }), 'scheduler-0'),
     undefined,
   );
-  const lost = facts({ ...etcdAndApiserver, 'etcd-raft-1': down });
+  const lost = makeFacts({ ...etcdAndApiserver, 'etcd-raft-1': stoppedState });
   t.match(
     startError(lost, 'scheduler-0'),
     /no quorum: it needs 2 of 2 members and has 1.*start etcd-raft-1'/,
@@ -102,20 +102,20 @@ t.test('a learner does not count for the quorum, and a promoted member does', as
 });
 
 t.test('a start is refused while something that the component needs is missing', async (t) => {
-  t.match(startError(facts({ 'etcd-raft-0': up }), 'node-1'), /needs an apiserver.*start apiserver-0'/);
-  t.match(startError(facts(etcdAndApiserver), 'etcd-raft-1'), /add-learner etcd-raft-1'/);
-  const inPod = { ...down, isStatic: true };
-  t.equal(startError(facts({ 'etcd-raft-0': inPod, 'apiserver-0': inPod }), 'node-1'), undefined);
+  t.match(startError(makeFacts({ 'etcd-raft-0': up }), 'node-1'), /needs an apiserver.*start apiserver-0'/);
+  t.match(startError(makeFacts(etcdAndApiserver), 'etcd-raft-1'), /add-learner etcd-raft-1'/);
+  const inPod = { ...stoppedState, isStatic: true };
+  t.equal(startError(makeFacts({ 'etcd-raft-0': inPod, 'apiserver-0': inPod }), 'node-1'), undefined);
 });
 
 t.test('static pods need a kubelet, and can restart etcd when it is down', async (t) => {
-  const staticPodError = (clusterFacts: Facts, ...names: string[]) =>
+  const staticPodError = (clusterFacts: ClusterFacts, ...names: string[]) =>
     staticPodProblem(
       clusterFacts,
       names.map((name) => factsOf(clusterFacts, name)),
     );
-  t.match(staticPodError(facts(etcdAndApiserver), 'apiserver-0'), /need a kubelet/);
-  const known = facts({ ...etcdAndApiserver, 'etcd-raft-0': down, 'node-1': up });
+  t.match(staticPodError(makeFacts(etcdAndApiserver), 'apiserver-0'), /need a kubelet/);
+  const known = makeFacts({ ...etcdAndApiserver, 'etcd-raft-0': stoppedState, 'node-1': up });
   t.match(staticPodError(known, 'node-1'), /not a control plane component/);
   t.match(staticPodError(known, 'scheduler-0'), /not part of the cluster yet/);
   t.match(staticPodError(known, 'apiserver-0'), /needs etcd/);
@@ -125,10 +125,10 @@ t.test('static pods need a kubelet, and can restart etcd when it is down', async
 t.test(
   'kubectl uses an apiserver until there is an endpoint; a container can publish the page',
   async (t) => {
-    const apiserverOnlyCluster = withInstance(empty, requireInstance(empty, 'apiserver-0'));
+    const apiserverOnlyCluster = withInstance(clusterWithoutComponents, requireInstance(clusterWithoutComponents, 'apiserver-0'));
     t.equal(kubectlAddress(apiserverOnlyCluster).port, 10_444);
-    t.equal(kubectlAddress(withInstance(apiserverOnlyCluster, requireInstance(empty, 'endpoint-0'))).port, 10_443);
-    const flags = flagsByHand(apiserverOnlyCluster, requireInstance(empty, 'dashboard-0'), {
+    t.equal(kubectlAddress(withInstance(apiserverOnlyCluster, requireInstance(clusterWithoutComponents, 'endpoint-0'))).port, 10_443);
+    const flags = buildComponentFlags(apiserverOnlyCluster, requireInstance(clusterWithoutComponents, 'dashboard-0'), {
       root: '/checkout',
       pageHost: '0.0.0.0',
     });
@@ -139,11 +139,11 @@ t.test(
 t.test('each defect of a certificate is named', async (t) => {
   const directory = t.testdir();
   const certRequest = { name: 'a', commonName: 'ann', organizations: ['team'], hosts: ['a'] };
-  const filesOf = async (folder: string) => {
+  const createPkiFiles = async (folder: string) => {
     await ensurePki(world, folder, [certRequest, { ...certRequest, name: 'b', hosts: ['b'] }]);
     return new Map(readdirSync(folder).map((name) => [name, readFileSync(`${folder}/${name}`, 'utf8')]));
   };
-  const [valid, foreign] = [await filesOf(`${directory}/own`), await filesOf(`${directory}/foreign`)];
+  const [valid, foreignFiles] = [await createPkiFiles(`${directory}/own`), await createPkiFiles(`${directory}/foreign`)];
   const nowMs = world.clock.nowMs();
   const defectWith = (file: string, text = '') =>
     findCertificateDefect(new Map([...valid, [file, text]]), certRequest, nowMs);
@@ -153,7 +153,7 @@ t.test('each defect of a certificate is named', async (t) => {
   t.match(findCertificateDefect(valid, { ...certRequest, organizations: ['nodes'] }, nowMs), /lacks the group nodes/);
   t.match(findCertificateDefect(valid, certRequest, nowMs + 400 * 86_400_000), /expired at/);
   t.match(defectWith('a.crt', 'text'), /is not a certificate/);
-  t.match(defectWith('a.crt', foreign.get('a.crt')), /not signed by the cluster's CA/);
+  t.match(defectWith('a.crt', foreignFiles.get('a.crt')), /not signed by the cluster's CA/);
   t.match(defectWith('a.crt', valid.get('b.crt')), /not valid for the host a/);
   t.match(defectWith('a.key', valid.get('b.key')), /is not the key/);
 });

@@ -5,7 +5,7 @@ import t from 'tap';
 import { resolveFault } from '../src/features/check/plan.js';
 
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
-const planned = { atMs: 0, forMs: 1_000, target: 'leader' };
+const planned = { atMs: 0, activeMs: 1_000, target: 'leader' };
 
 t.test('a planned fault is converted to a chaos engine fault and a description for the report', async (t) => {
   for (const [kind, direction, suffix, text] of [

@@ -6,18 +6,18 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
-const folder = resolve(dirname(fileURLToPath(import.meta.url)), '../..');
+const cliFolder = resolve(dirname(fileURLToPath(import.meta.url)), '../..');
 
 t.test('the bin script exists before compilation, so npx --no kubelab works in a fresh clone', async (t) => {
   const { bin }: { bin: { kubelab: string } } = JSON.parse(
-    readFileSync(join(folder, 'package.json'), 'utf8'),
+    readFileSync(join(cliFolder, 'package.json'), 'utf8'),
   );
   t.notMatch(bin.kubelab, /dist/);
-  t.doesNotThrow(() => accessSync(join(folder, bin.kubelab), constants.X_OK));
+  t.doesNotThrow(() => accessSync(join(cliFolder, bin.kubelab), constants.X_OK));
 });
 
 const runKubelab = (...args: readonly string[]) =>
-  spawnSync(process.execPath, [join(folder, '../dist/kubelab.mjs'), '--data', '/nowhere', ...args], {
+  spawnSync(process.execPath, [join(cliFolder, '../dist/kubelab.mjs'), '--data', '/nowhere', ...args], {
     encoding: 'utf8',
   });
 
@@ -91,9 +91,9 @@ t.test('the help fits on one screen, starts with the main uses, and points to th
 });
 
 t.test("the Compose wrapper's overview omits the commands that the wrapper rejects", async (t) => {
-  const { stdout } = spawnSync(process.execPath, [join(folder, '../dist/kubelab.mjs'), '--help'], {
+  const { stdout } = spawnSync(process.execPath, [join(cliFolder, '../dist/kubelab.mjs'), '--help'], {
     encoding: 'utf8',
-    env: { ...process.env, KUBELAB_SHARED_DIRECTORY: folder },
+    env: { ...process.env, KUBELAB_SHARED_DIRECTORY: cliFolder },
   });
   t.match(stdout, /'docker compose up'.*\n {2}scenario run --app PATH /s);
   t.notMatch(stdout, /^ {2}(up|down|test) /m);

@@ -32,16 +32,16 @@ const servicesOf = (text: string): Record<string, Service> =>
 const services = servicesOf(composeFile({ nodes: 3 }));
 
 t.test('only nodes that run containers get more privileges than Docker grants by default', async (t) => {
-  const { process: forProcesses } = servicesOf(readFileSync(join(root, 'deploy/compose/rights.yml'), 'utf8'));
-  t.strictSame(Object.keys(forProcesses ?? {}), ['security_opt']);
+  const { process: processNodeSettings } = servicesOf(readFileSync(join(root, 'deploy/compose/rights.yml'), 'utf8'));
+  t.strictSame(Object.keys(processNodeSettings ?? {}), ['security_opt']);
   for (const [name, service] of Object.entries(services)) {
     const isNode = name.startsWith('node-');
-    const { privileged, cap_drop: dropped, cap_add: addedCapabilities = [] } = service;
-    const options = (isNode ? forProcesses : service)?.security_opt;
+    const { privileged, cap_drop: droppedCapabilities, cap_add: addedCapabilities = [] } = service;
+    const options = (isNode ? processNodeSettings : service)?.security_opt;
     t.strictSame(
       [
         privileged,
-        dropped,
+        droppedCapabilities,
         addedCapabilities.filter((capability) => capability.startsWith('SYS_')),
         'extends' in service,
       ],
@@ -49,8 +49,8 @@ t.test('only nodes that run containers get more privileges than Docker grants by
       name,
     );
     t.match(options?.[0], /^no-new-privileges:/, name);
-    const hasMachineFiles = service.volumes?.some((mount) => /^[.$]/.test(mount));
-    t.strictSame(options?.slice(1), hasMachineFiles ? ['label=disable'] : [], `SELinux and ${name}`);
+    const hasBindMounts = service.volumes?.some((mount) => /^[.$]/.test(mount));
+    t.strictSame(options?.slice(1), hasBindMounts ? ['label=disable'] : [], `SELinux and ${name}`);
   }
 });
 

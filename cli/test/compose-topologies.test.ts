@@ -12,16 +12,16 @@ import {
   WatchedContainers,
 } from '@kubelab/supervisor/containers';
 import { type Change, NoSupervisor } from '@kubelab/supervisor/control';
-import { beginChange, finish } from '@kubelab/supervisor/reconfigure';
+import { beginChange, completePhase } from '@kubelab/supervisor/reconfigure';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld, NetworkError } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { parse } from 'yaml';
 import { buildComponentServices } from '../src/features/compose/compose-components.js';
-import { envAddition } from '../src/features/compose/compose-env.js';
+import { envTextToAppend } from '../src/features/compose/compose-env.js';
 import { parseTopologyServices, topologyFile } from '../src/features/compose/topology-file.js';
-import { dockerStepsFor } from '../src/features/reconfigure/docker-steps.js';
+import { createDockerSteps } from '../src/features/reconfigure/docker-steps.js';
 
 /*
  * Tests adding and removing components of a Compose cluster, without Docker. e2e/containers/reconfigure.ts
@@ -32,7 +32,7 @@ const world = createRealWorld({ host: 'test' });
 /** The topology that docker-compose.yml defines. */
 const baseTopology = { nodes: 2, members: 3 };
 const published = { prefix: '2', ports: {}, address: '127.0.0.1', folder: './.kubelab' };
-const defaults: ClusterOptions = {
+const defaultCluster: ClusterOptions = {
   ...baseTopology,
   port: 6443,
   hollowNodes: 0,
@@ -47,7 +47,7 @@ const remove = (name: string): Change => ({ action: 'remove', name, force: false
 function applyChanges(cluster: ClusterOptions, ...changes: readonly Change[]): ClusterOptions {
   return changes.reduce((currentCluster, change) => {
     const started = beginChange(currentCluster, change);
-    return started.names.reduce(finish, started.cluster);
+    return started.names.reduce(completePhase, started.cluster);
   }, cluster);
 }
 
@@ -60,7 +60,7 @@ t.test('no change alters a service that stays, so Compose recreates none', async
     ...['kubelet', 'etcd-raft', 'apiserver', 'scheduler', 'controller-manager'].map((kind) => addChange(kind)),
     ...['node-1', 'etcd-raft-0', 'apiserver-0', 'scheduler-0', 'node-2'].map(remove),
   ];
-  let cluster = defaults;
+  let cluster = defaultCluster;
   for (const change of changes) {
     const previousServices = servicesOf(cluster);
     const stages = [beginChange(cluster, change).cluster, applyChanges(cluster, change)];
@@ -75,8 +75,8 @@ t.test('no change alters a service that stays, so Compose recreates none', async
 });
 
 t.test('the topology file adds services, and keeps removed ones for Docker to delete', async (t) => {
-  const grown = applyChanges(defaults, addChange('kubelet', { cpu: '1' }), addChange('etcd-raft'));
-  const grownFileText = topologyFile(baseTopology, grown, parseTopologyServices(baseTopology, ''));
+  const grownCluster = applyChanges(defaultCluster, addChange('kubelet', { cpu: '1' }), addChange('etcd-raft'));
+  const grownFileText = topologyFile(baseTopology, grownCluster, parseTopologyServices(baseTopology, ''));
   const { services, volumes } = parseCompose(grownFileText);
   t.strictSame(Object.keys(services), [
     'set-up',
@@ -90,7 +90,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
   t.ok(services.supervisor.volumes.includes('pki-node-3:/identities/node-3'));
   t.hasProps(volumes, ['node-3', 'pki-node-3', 'etcd-raft-3']);
 
-  const shrunk = applyChanges(grown, remove('node-1'), remove('etcd-raft-3'), addChange('kubelet', { cpu: '2' }));
+  const shrunk = applyChanges(grownCluster, remove('node-1'), remove('etcd-raft-3'), addChange('kubelet', { cpu: '2' }));
   const shrunkServices = parseCompose(topologyFile(baseTopology, shrunk, parseTopologyServices(baseTopology, grownFileText))).services;
   t.match(shrunkServices['etcd-raft-3'], { profiles: ['removed'], image: String });
   t.strictSame(shrunkServices.supervisor, services.supervisor, 'the supervisor service is unchanged');
@@ -99,7 +99,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
 
 t.test('a custom program is mounted, even if its service is in the compose file', async (t) => {
   const program = { path: 'bin/kube-scheduler', args: ['$(KUBECONFIG)'] };
-  const cluster = applyChanges(defaults, remove('scheduler-1'), addChange('scheduler', { program }));
+  const cluster = applyChanges(defaultCluster, remove('scheduler-1'), addChange('scheduler', { program }));
   const { command, volumes } = parseCompose(topologyFile(baseTopology, cluster, parseTopologyServices(baseTopology, '')))
     .services['scheduler-1'];
   t.ok(volumes.includes('./bin/kube-scheduler:/program/kube-scheduler:ro'));
@@ -114,7 +114,7 @@ t.test('a custom program is mounted, even if its service is in the compose file'
 t.test(".env gets a COMPOSE_FILE line that keeps the user's compose files", async (t) => {
   const topologyPath = `.compose/shape\${KUBELAB_PORT_PREFIX:-}.yml`;
   const composeFileValue = (text: string, separator = ':', extraFiles: readonly string[] = []) =>
-    /^COMPOSE_FILE=(.*)/m.exec(envAddition(text, separator, ['docker-compose.yml', ...extraFiles]))?.[1];
+    /^COMPOSE_FILE=(.*)/m.exec(envTextToAppend(text, separator, ['docker-compose.yml', ...extraFiles]))?.[1];
   const generatedLine = `COMPOSE_FILE=docker-compose.yml:${topologyPath}\n`;
   t.equal(composeFileValue(''), `docker-compose.yml:${topologyPath}`);
   t.equal(composeFileValue(generatedLine), undefined);
@@ -132,7 +132,7 @@ t.test(".env gets a COMPOSE_FILE line that keeps the user's compose files", asyn
     `docker-compose.yml:${topologyPath}`,
     'the line is added again after KUBELAB_PORT_PREFIX, which it uses',
   );
-  t.match(envAddition('A=1', ':', []), /^\n#/);
+  t.match(envTextToAppend('A=1', ':', []), /^\n#/);
 });
 
 const net = '172.30.64';
@@ -149,7 +149,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   const keysFolder = `${identities}/etcd-raft-1`;
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   // No container responds.
-  const containers = Object.assign(new WatchedContainers(context, tls, []), { follow: async () => {} });
+  const containers = Object.assign(new WatchedContainers(context, tls, []), { setSpecs: async () => {} });
   const machinery = createContainerDriver({
     context,
     tls,
@@ -169,7 +169,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
     await Promise.all([once(child, 'exit'), release()]);
     t.strictSame(readdirSync(dataFolder), ['.erased', 'started'], 'the member starts without data');
   };
-  const small = { ...defaults, nodes: 1, members: 1, dataDirectory: folder };
+  const small = { ...defaultCluster, nodes: 1, members: 1, dataDirectory: folder };
   await writeCluster(world, small);
   await machinery.apply(beginChange(small, addChange('etcd-raft')).cluster);
   t.match(readFileSync(`${keysFolder}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
@@ -191,7 +191,7 @@ t.test('new volumes start with the last topology; a file cannot change existing 
   const stateFolder = t.testdir({ old: {} });
   const text = topologyFile(
     baseTopology,
-    applyChanges(defaults, addChange('etcd-raft'), remove('etcd-raft-0')),
+    applyChanges(defaultCluster, addChange('etcd-raft'), remove('etcd-raft-0')),
     parseTopologyServices(baseTopology, ''),
   );
   const env = parseCompose(text).services['set-up'].environment;
@@ -200,7 +200,7 @@ t.test('new volumes start with the last topology; a file cannot change existing 
     numbers: { 'etcd-raft': [1, 2, 3] },
     own: undefined,
   });
-  await writeCluster(world, { ...defaults, dataDirectory: `${stateFolder}/old` });
+  await writeCluster(world, { ...defaultCluster, dataDirectory: `${stateFolder}/old` });
   t.match(await chooseInstances({ world, env }, `${stateFolder}/old`, { nodes: 4 }), {
     nodes: 4,
     numbers: undefined,
@@ -225,7 +225,7 @@ async function mockCliContainer(t: Test, variables: object = {}) {
   };
   mkdirSync(`${paths.machineCopy}/pki`, { recursive: true });
   writeFileSync(`${paths.machineCopy}/pki/ca.crt`, tls.caPem);
-  const cluster = { ...defaults, dataDirectory: `${root}/state` };
+  const cluster = { ...defaultCluster, dataDirectory: `${root}/state` };
   await writeCluster(world, cluster);
   const printed: string[] = [];
   const print = (composeFileValue: string) => void printed.push(composeFileValue);
@@ -253,7 +253,7 @@ async function mockCliContainer(t: Test, variables: object = {}) {
     cluster,
     places: paths,
     terminal,
-    openDockerSteps: () => dockerStepsFor({ world: { ...world, network, clock }, terminal, env }, knownCluster, paths),
+    openDockerSteps: () => createDockerSteps({ world: { ...world, network, clock }, terminal, env }, knownCluster, paths),
     readCheckoutFile: (path: string) => readFileSync(`${paths.checkout}/${path}`, 'utf8'),
   };
 }
@@ -331,8 +331,8 @@ t.test('a COMPOSE_FILE set in the shell is extended for the steps, and .env is u
 
 t.test('a Swarm stack is refused', async (t) => {
   const host = { world, env: {}, terminal: (await mockCliContainer(t)).terminal };
-  const cluster = { ...defaults, published: { ...published, folder: undefined } };
-  await t.rejects(dockerStepsFor(host, { cluster, tls }), /a Swarm stack has a fixed set of components/);
+  const cluster = { ...defaultCluster, published: { ...published, folder: undefined } };
+  await t.rejects(createDockerSteps(host, { cluster, tls }), /a Swarm stack has a fixed set of components/);
 });
 
 for (const [variables, message] of [

@@ -35,8 +35,8 @@ t.test('a container runs a component with the settings of kubelab up', async (t)
 });
 
 t.test("components that call the outside keep Node.js' certificate authorities", async (t) => {
-  const exporting = { OTEL_EXPORTER_OTLP_ENDPOINT: 'https://collector.example' };
-  t.notOk(runStartScript(['dist/etcd-raft.mjs'], exporting).includes('--use-openssl-ca'));
+  const otlpEnv = { OTEL_EXPORTER_OTLP_ENDPOINT: 'https://collector.example' };
+  t.notOk(runStartScript(['dist/etcd-raft.mjs'], otlpEnv).includes('--use-openssl-ca'));
   t.notOk(runStartScript(['dist/kubelet.mjs']).includes('--use-openssl-ca'));
 });
 

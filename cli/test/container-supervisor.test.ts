@@ -50,7 +50,7 @@ const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), link
  * Finds a free port that is low enough for the component's second port, at `holdPortOffset` above it, to be
  * valid too.
  */
-async function freePort(): Promise<number> {
+async function findFreePort(): Promise<number> {
   const server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const address = server.address();
@@ -60,7 +60,7 @@ async function freePort(): Promise<number> {
 }
 
 async function specOf(name: string, kind: ComponentKind): Promise<ComponentSpec> {
-  const listen = local(await freePort());
+  const listen = local(await findFreePort());
   const entry = fileURLToPath(new URL('../../../packages/component/dist/test/tiny-main.js', import.meta.url));
   const args = [
     `--name=${name}`,
@@ -92,8 +92,8 @@ const processHost = {
   env: {},
   logDirectory: folder,
 };
-const docker = new Map(specs.map((spec) => [spec.name, new ManagedProcess(processHost, spec)]));
-const port = await freePort();
+const fakeContainers = new Map(specs.map((spec) => [spec.name, new ManagedProcess(processHost, spec)]));
+const port = await findFreePort();
 const reissued: string[] = [];
 const recordedSteps = t.capture(context.telemetry.tracer, 'recordStep');
 const supervisor = await startContainerSupervisor({
@@ -117,13 +117,13 @@ const client = connectSupervisor({ ...context, world: real }, cluster, tls);
 
 t.teardown(async () => {
   await Promise.all([client.close(), supervisor.close()]);
-  await Promise.all([...docker.values()].map((managed) => managed.stop(1_000)));
+  await Promise.all([...fakeContainers.values()].map((managed) => managed.stop(1_000)));
   rmSync(folder, { recursive: true, force: true });
 });
 
 async function sendControl(action: ControlAction, name: string, wholeNode = false): Promise<string[]> {
   // Resets the backoff, which would otherwise slow down each restart.
-  for (const managed of docker.values()) managed.exitsInARow = 0;
+  for (const managed of fakeContainers.values()) managed.consecutiveExits = 0;
   const affectedComponents = await client.control({ action, name, wholeNode });
   return affectedComponents.map((target) => `${target.name} ${target.before}`);
 }
@@ -150,7 +150,7 @@ t.test('the supervisor waits until all components are ready, and names the missi
   t.match(lines[0], /still waiting for: node-1 \(stopped\), kube-proxy-1 \(stopped\)$/);
   t.equal(lines.at(-1), 'Check the logs first: docker compose logs node-1');
   t.match(containerFindings({ runtime: 'namespace' }, await client.status()), [{ ok: false }, { ok: false }]);
-  await Promise.all([supervisor.untilReady(), ...[...docker.values()].map((managed) => managed.start())]);
+  await Promise.all([supervisor.untilReady(), ...[...fakeContainers.values()].map((managed) => managed.start())]);
   const status = await client.status();
   t.match(status, { ready: true, components: [{ state: 'running', role: 'standing', restarts: 0 }] });
   t.match(containerFindings({ runtime: 'namespace' }, status), [{ ok: true }, { ok: true }]);
@@ -196,7 +196,7 @@ t.test('an expired certificate is shown, and `kubelab renew` replaces it', async
 });
 
 t.test('a container paused or stopped by Docker is reported with the command to resume it', async (t) => {
-  const container = docker.get('kube-proxy-1');
+  const container = fakeContainers.get('kube-proxy-1');
   container?.pause();
   // Hides the load in /proc: on an overloaded machine, a paused container may only be busy.
   world.disk = { ...real.disk, readFile: async () => new Uint8Array() };

@@ -19,8 +19,8 @@ t.test('`kubelab kill` accepts an instance, a kind or a role, like faults', asyn
   t.strictSame(resolveTargets('etcd-raft', components), ['etcd-raft-0', 'etcd-raft-1']);
   t.strictSame(resolveTargets('scheduler-0', components), ['scheduler-0']);
   t.strictSame(resolveTargets('active etcd-raft', components), []);
-  const former = { name: 'etcd-raft-2', kind: 'etcd-raft', role: 'leader' } as const;
-  t.equal(resolveTargets('leader', [...components, former]).length, 1, 'a stale leader is not counted too');
+  const staleLeader = { name: 'etcd-raft-2', kind: 'etcd-raft', role: 'leader' } as const;
+  t.equal(resolveTargets('leader', [...components, staleLeader]).length, 1, 'a stale leader is not counted too');
 });
 
 t.test('control commands report when they have no effect, or else print how to undo them', async (t) => {

@@ -20,7 +20,7 @@ import { SimulatedCluster, simulateApiserver } from '@kubelab/apiserver/testing'
 import { Client, EventRecorder } from '@kubelab/client';
 import { VolumeManager } from '@kubelab/kubelet/volume-manager';
 import { type NodePlugin, nodeCalls, nodeCapability } from '@kubelab/wire/csi';
-import { createGrpcClient, exchangeOf, GrpcError } from '@kubelab/wire/grpc';
+import { createGrpcClient, createDispatcher, GrpcError } from '@kubelab/wire/grpc';
 import t from 'tap';
 
 /*
@@ -116,7 +116,7 @@ class TestNode extends SimulatedCluster {
       sockets: {
         list: async () => this.sockets,
         connect: () => ({
-          client: createGrpcClient(nodeCalls, exchangeOf(nodeCalls, this.plugin)),
+          client: createGrpcClient(nodeCalls, createDispatcher(nodeCalls, this.plugin)),
           close: () => undefined,
         }),
       },
@@ -219,12 +219,12 @@ async function attachVolume(node: TestNode): Promise<void> {
 
 t.test('a plugin is registered while its socket exists, and is notified if that fails', async (t) => {
   const node = await TestNode.start(t);
-  const drivers = async () => {
+  const rescanDrivers = async () => {
     node.manager.rescan();
     await node.advance(50);
     return (await node.get<CSINode>(csiNodeKind, 'node-1')).spec.drivers ?? [];
   };
-  t.strictSame(await drivers(), [
+  t.strictSame(await rescanDrivers(), [
     { name: id.driver, nodeID: 'n1', topologyKeys: ['disk.example/rack'], allocatable: { count: 3 } },
   ]);
   t.match(await node.get(nodeKind, 'node-1'), { metadata: { labels: { 'disk.example/rack': 'a' } } });
@@ -234,7 +234,7 @@ t.test('a plugin is registered while its socket exists, and is notified if that 
     nodeId: 'n1',
     accessibleTopology: { segments: { 'disk.example/rack': 'b' } },
   });
-  t.strictSame(await drivers(), []);
+  t.strictSame(await rescanDrivers(), []);
   t.match(node.calls[0], { request: { pluginRegistered: false, error: /topology value collision/ } });
   t.strictSame(node.errors, []);
 });

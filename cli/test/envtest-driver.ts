@@ -35,7 +35,7 @@ export async function waitUntil(description: string, condition: () => Promise<bo
   }
 }
 
-export async function freePort(): Promise<number> {
+export async function findFreePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
@@ -95,16 +95,16 @@ async function writeCertificates(directory: string) {
 export async function createEnvironment(assets: string) {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab envtest-'));
   const adminCredentials = await writeCertificates(directory);
-  const etcdUrl = `http://127.0.0.1:${await freePort()}`;
+  const etcdUrl = `http://127.0.0.1:${await findFreePort()}`;
   const programs: Program[] = [];
   let url = '';
-  const help = (name: string) =>
+  const readHelp = (name: string) =>
     execFileSync(join(assets, name), ['--help'], { encoding: 'utf8', stdio: 'pipe' });
-  const startProgram = async (name: string, args: readonly string[], health: string, env: object = {}) => {
+  const startProgram = async (name: string, args: readonly string[], healthUrl: string, env: object = {}) => {
     const program = spawnProgram(join(assets, name), args, { TMPDIR: directory, ...env });
     programs.push(program);
     await waitUntil(`${name} is healthy`, async () => {
-      if (program.child.exitCode === null) return isHealthy(health, { ca: adminCredentials.caPem });
+      if (program.child.exitCode === null) return isHealthy(healthUrl, { ca: adminCredentials.caPem });
       throw new Error(`${name} exited with ${await program.stop()}: ${program.errorOutput()}`);
     });
     return program;
@@ -115,15 +115,15 @@ export async function createEnvironment(assets: string) {
       const args = [
         `--listen-client-urls=${etcdUrl}`,
         `--advertise-client-urls=${etcdUrl}`,
-        `--listen-peer-urls=http://127.0.0.1:${await freePort()}`,
+        `--listen-peer-urls=http://127.0.0.1:${await findFreePort()}`,
         `--data-dir=${directory}/etcd`,
       ];
-      if (/^\s*--unsafe-no-fsync\b/m.test(help('etcd'))) args.push('--unsafe-no-fsync=true');
+      if (/^\s*--unsafe-no-fsync\b/m.test(readHelp('etcd'))) args.push('--unsafe-no-fsync=true');
       return startProgram('etcd', args, `${etcdUrl}/health`);
     },
     /** `extraFlags` are appended to envtest's default flags. */
     startApiserver: async (extraFlags: readonly string[] = [], env: object = {}): Promise<Program> => {
-      const port = await freePort();
+      const port = await findFreePort();
       const server = `https://127.0.0.1:${port}`;
       const args = [
         ...defaultFlags(directory),
@@ -131,7 +131,7 @@ export async function createEnvironment(assets: string) {
         `--secure-port=${port}`,
         ...extraFlags,
       ];
-      if (/^\s*--insecure-port\b/m.test(help('kube-apiserver'))) args.push('--insecure-port=0');
+      if (/^\s*--insecure-port\b/m.test(readHelp('kube-apiserver'))) args.push('--insecure-port=0');
       const program = await startProgram('kube-apiserver', args, `${server}/healthz`, env);
       url = server;
       writeFileSync(

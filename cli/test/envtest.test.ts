@@ -10,14 +10,14 @@ import t from 'tap';
 import { readPlugins } from '../src/features/envtest/admission-flags.js';
 import { apiserverFlags } from '../src/features/envtest/contract.js';
 import { GoFlags } from '../src/features/envtest/go-flags.js';
-import { createEnvironment, freePort, isHealthy, waitUntil } from './envtest-driver.js';
+import { createEnvironment, findFreePort, isHealthy, waitUntil } from './envtest-driver.js';
 
 const home = mkdtempSync(join(tmpdir(), "kubelab user's home-"));
 t.teardown(() => rmSync(home, { recursive: true, force: true }));
 const cli = fileURLToPath(new URL('../../bin/kubelab.mjs', import.meta.url));
-const envtest = (env: object, ...args: string[]) =>
+const runEnvtest = (env: object, ...args: string[]) =>
   spawnSync(process.execPath, [cli, 'envtest', ...args], { env: { HOME: home, ...env }, encoding: 'utf8' });
-const assetsFolder = envtest({}).stdout.trimEnd();
+const assetsFolder = runEnvtest({}).stdout.trimEnd();
 
 const corePath = '/api/v1/namespaces/default';
 const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
@@ -161,9 +161,9 @@ t.test('environment variables add controllers and nodes', async (t) => {
 });
 
 t.test('the etcd replacement exits when the test suite that started it is killed', async () => {
-  const url = `http://127.0.0.1:${await freePort()}`;
-  const etcd = [join(assetsFolder, 'etcd'), `--listen-client-urls=${url}`, `--data-dir=${home}/etcd`];
-  const suite = spawn('/bin/sh', ['-c', '"$@" & wait', 'sh', ...etcd], { stdio: 'ignore' });
+  const url = `http://127.0.0.1:${await findFreePort()}`;
+  const etcdCommand = [join(assetsFolder, 'etcd'), `--listen-client-urls=${url}`, `--data-dir=${home}/etcd`];
+  const suite = spawn('/bin/sh', ['-c', '"$@" & wait', 'sh', ...etcdCommand], { stdio: 'ignore' });
   await waitUntil('etcd answers', () => isHealthy(`${url}/health`));
   suite.kill('SIGKILL');
   await waitUntil('etcd has ended', async () => !(await isHealthy(`${url}/health`)));
@@ -174,11 +174,11 @@ t.test('the command prefers an installed kubectl, and overwrites no other progra
   const installed = '#!/bin/sh\necho "installed $1"\n';
   mkdirSync(bin);
   writeFileSync(join(bin, 'kubectl'), installed, { mode: 0o755 });
-  const folder = envtest({ PATH: `${assetsFolder}:${bin}` }).stdout.trimEnd();
+  const folder = runEnvtest({ PATH: `${assetsFolder}:${bin}` }).stdout.trimEnd();
   t.equal(spawnSync(join(folder, 'kubectl'), ['a b'], { encoding: 'utf8' }).stdout, 'installed a b\n');
-  t.match(envtest({}, '--directory', bin), { status: 1, stderr: 'kubectl was not written by kubelab' });
+  t.match(runEnvtest({}, '--directory', bin), { status: 1, stderr: 'kubectl was not written by kubelab' });
   t.equal(readFileSync(join(bin, 'kubectl'), 'utf8'), installed);
-  t.match(envtest({ KUBELAB_ENVTEST_CONTROLLERS: 'gc' }), { status: 2, stderr: /'gc'.*garbage-collector/ });
+  t.match(runEnvtest({ KUBELAB_ENVTEST_CONTROLLERS: 'gc' }), { status: 2, stderr: /'gc'.*garbage-collector/ });
 });
 
 t.test('flags are parsed in the same way as by the upstream kube-apiserver', async (t) => {

@@ -32,7 +32,7 @@ export function tier(name: string, { port = 80, calls = '', service = {} } = {})
   ];
 }
 
-export function documents(objects: readonly object[]): string {
+export function toYamlDocuments(objects: readonly object[]): string {
   return objects.map((object) => `---\n${JSON.stringify(object)}\n`).join('');
 }
 
@@ -40,12 +40,12 @@ export function documents(objects: readonly object[]): string {
  * Returns a CommandHost whose working directory is a temporary folder with these files. Its PATH contains
  * only the subfolder `bin`.
  */
-export function hostWith(t: Test, files: Files): CommandHost {
+export function createHost(t: Test, files: Files): CommandHost {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-app-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   for (const [name, content] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), typeof content === 'string' ? content : documents(content), {
+    writeFileSync(join(folder, name), typeof content === 'string' ? content : toYamlDocuments(content), {
       mode: 0o755,
     });
   }

@@ -6,7 +6,7 @@ import { listOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { excludeClientNode, clientNode } from '../src/features/failover/cluster/client-node.js';
 import { strictConfig, withOverrides } from '../src/features/failover/cluster/config.js';
-import { differencesNote, requireStrict } from '../src/features/failover/cluster/fidelity.js';
+import { describeDifferences, requireStrict } from '../src/features/failover/cluster/fidelity.js';
 import { requireMachine } from '../src/features/failover/cluster/requirements.js';
 import { planStorage } from '../src/features/failover/cluster/storage-plan.js';
 import { clientKey } from '../src/features/failover/contract.js';
@@ -14,7 +14,7 @@ import { readFailoverTest } from '../src/features/failover/file/read.js';
 
 const world = createRealWorld({ host: 'test' });
 const machine = { labels: { 'kubernetes.io/os': 'linux' }, cpus: 2, memoryBytes: 2 ** 32 };
-const [hostname, zone] = ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'];
+const [hostnameKey, zone] = ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'];
 
 const readTest = (manifests: readonly object[], fields: object = {}) => {
   const scenario = {
@@ -57,23 +57,23 @@ t.test('a temporary cluster has the nodes that the placement rules need, and a s
     ['one replica', 2, workload(1, { affinity: null, tolerations: null })],
     ['no rules', 3, workload(10)],
     ['StatefulSet', 6, workload(5, {}, { kind: 'StatefulSet' }), workload(2)],
-    ['anti-affinity', 4, workload(3, antiAffinity(hostname))],
+    ['anti-affinity', 4, workload(3, antiAffinity(hostnameKey))],
     [
       'anti-affinity to another workload',
       5,
-      workload(2, antiAffinity(hostname, 'db')),
+      workload(2, antiAffinity(hostnameKey, 'db')),
       workload(2, {}, { name: 'db' }),
     ],
-    ['spread', 4, workload(6, spread(hostname, { maxSkew: 2 }))],
+    ['spread', 4, workload(6, spread(hostnameKey, { maxSkew: 2 }))],
     ['minDomains', 5, workload(2, spread(zone, { minDomains: 5 }))],
     [
       'hostPort',
       4,
       workload(3, { containers: [{ name: 'web', ports: [{ containerPort: 80, hostPort: 80 }] }] }),
     ],
-    ['a named node', 4, workload(1, { nodeSelector: { [hostname]: 'node-4' } })],
+    ['a named node', 4, workload(1, { nodeSelector: { [hostnameKey]: 'node-4' } })],
     ['an impossible selector', 2, workload(3, { nodeSelector: { 'kubernetes.io/os': 'windows' } })],
-    ['the largest cluster', 19, workload(50, antiAffinity(hostname))],
+    ['the largest cluster', 19, workload(50, antiAffinity(hostnameKey))],
   ];
   for (const [name, count, ...manifests] of cases)
     t.equal((await workersOf(...manifests)).length, count, name);
@@ -125,9 +125,9 @@ t.test('a substitute StorageClass is planned for each class name that the manife
     metadata: { name },
     provisioner,
   });
-  const existing = ['standard', 'mine'].map((name) => storageClass(name, 'kubelab.dev/local'));
+  const existingClasses = ['standard', 'mine'].map((name) => storageClass(name, 'kubelab.dev/local'));
   const plan = async (manifests: object[], fields?: object) =>
-    planStorage(await readTest(manifests, fields), existing, true);
+    planStorage(await readTest(manifests, fields), existingClasses, true);
   const types = async (manifests: object[], fields?: object) =>
     (await plan(manifests, fields)).classes
       .map(({ metadata, provisioner }) => `${metadata.name}=${/disk|local/.exec(provisioner)}`)
@@ -176,9 +176,9 @@ t.test('a strict test requires the components to report that they run in strict 
   t.equal(requireStrict([proxy, { ...nonStrictKubelet, kind: 'dashboard' }], 'up'), undefined);
   t.throws(() => requireStrict([proxy, nonStrictKubelet], 'up'), /not strict: node-3\)\. Run: up$/);
   t.equal(requireStrict([proxy, { ...nonStrictKubelet, state: 'unresponsive' }], 'up'), 'no response from node-3');
-  t.match(differencesNote([nonStrictKubelet], {}), 'not strict');
-  t.match(differencesNote([{ ...proxy, proxyMode: 'userspace' }], {}), 'connect timeouts');
-  t.notMatch(differencesNote([{ ...proxy, proxyMode: 'nftables' }], {}), /not strict|connect timeouts/);
+  t.match(describeDifferences([nonStrictKubelet], {}), 'not strict');
+  t.match(describeDifferences([{ ...proxy, proxyMode: 'userspace' }], {}), 'connect timeouts');
+  t.notMatch(describeDifferences([{ ...proxy, proxyMode: 'nftables' }], {}), /not strict|connect timeouts/);
 });
 
 t.test('the machine is checked for what the chosen faults need', async (t) => {

@@ -3,10 +3,10 @@
 // 71.
 
 import t from 'tap';
-import { diagnoseScene, failsBetween, makePod, type Scene, webEvents, workload } from './failover-evidence.js';
+import { diagnoseFixture, failsBetween, makePod, type Scene, webEvents, workload } from './failover-evidence.js';
 
-const rollout = { fault: 'rolling-restart', rule: 'no-errors', hit: ['web-a', 'web-b'] } as const;
-const freeze = { fault: 'freeze', rule: 'recovers' } as const;
+const rollout = { fault: 'rolling-restart', rule: 'no-errors', targetPods: ['web-a', 'web-b'] } as const;
+const freezeFailure = { fault: 'freeze', rule: 'recovers' } as const;
 const stopsAt = (seconds: number, code = 0) =>
   `0 ready, 10 ready terminating, ${seconds} terminating exit=${code}`;
 const rolloutPods = (seconds: number, code = 0) => [
@@ -24,8 +24,8 @@ const bothWebPods = (history: string) => [makePod('web-a', history), makePod('we
 const livenessProbe = { httpGet: { path: '/live', port: 8080 } };
 const unready = '0 ready, 16, 71 ready';
 const frozenBackend = {
-  ...freeze,
-  hit: ['api-c'],
+  ...freezeFailure,
+  targetPods: ['api-c'],
   workloads: [workload('web'), workload('api', {}, { replicas: 1 })],
   pods: [...bothWebPods(unready), makePod('api-c', unready)],
   events: webEvents(12, 'Unhealthy', 'Readiness probe failed: HTTP probe failed with statuscode: 503'),
@@ -114,7 +114,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   [
     'no-readiness-probe',
     {
-      ...freeze,
+      ...freezeFailure,
       workloads: [workload('web', { readinessProbe: undefined })],
       client: failsBetween(10, 70, 'timeout', 2),
     },
@@ -122,7 +122,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   [
     'probe-misses-hang',
     {
-      ...freeze,
+      ...freezeFailure,
       workloads: [workload('web', { readinessProbe: { tcpSocket: { port: 8080 } } })],
       client: failsBetween(10, 70, 'timeout', 2),
     },
@@ -130,7 +130,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   [
     'probe-too-slow',
     {
-      ...freeze,
+      ...freezeFailure,
       workloads: [workload('web', { readinessProbe: { ...livenessProbe, periodSeconds: 60 } })],
       client: failsBetween(10, 70, 'timeout', 2),
     },
@@ -181,7 +181,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       fault: 'api-outage',
       rule: 'no-errors',
-      hit: [],
+      targetPods: [],
       workloads: [workload('web', { livenessProbe })],
       pods: bothWebPods('0 ready, 72 ready restarts=1'),
       events: livenessKills.map((event) => ({ ...event, timeMs: 75_000 })),
@@ -205,7 +205,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       fault: 'api-outage',
       rule: 'no-errors',
-      hit: [],
+      targetPods: [],
       workloads: [workload('web', { livenessProbe })],
       pods: bothWebPods('0 ready, 72 ready restarts=1 exit=0'),
       client: failsBetween(40, 44),
@@ -221,7 +221,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
       ],
     },
   ],
-  ['no-timeout?', { ...freeze, client: (seconds) => (seconds > 10 && seconds < 70 ? '' : undefined) }],
+  ['no-timeout?', { ...freezeFailure, client: (seconds) => (seconds > 10 && seconds < 70 ? '' : undefined) }],
   [
     'no-reconnect?',
     {
@@ -233,7 +233,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   ],
   [
     'needs-api?',
-    { fault: 'api-outage', rule: 'no-errors', hit: [], client: failsBetween(10, 70, 'status 500') },
+    { fault: 'api-outage', rule: 'no-errors', targetPods: [], client: failsBetween(10, 70, 'status 500') },
   ],
   ['acknowledged-too-early?', losesWritesFrom(8)],
   ['data-not-replicated?', losesWritesFrom(0)],
@@ -256,21 +256,21 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
       client: failsBetween(50, 51),
     },
   ],
-  ['undecided?', { ...freeze, rule: 'decided' }],
+  ['undecided?', { ...freezeFailure, rule: 'decided' }],
 ];
 
 t.test('each set of evidence is diagnosed with the expected cause', async (t) => {
-  for (const [expected, scene] of scenes) {
-    const causes = diagnoseScene(scene).causes?.map(({ id, certainty }) =>
+  for (const [expectedCauses, scene] of scenes) {
+    const causes = diagnoseFixture(scene).causes?.map(({ id, certainty }) =>
       certainty === 'observed' ? id : `${id}?`,
     );
-    t.equal(causes?.join(' '), expected, `${scene.fault}: ${expected}`);
+    t.equal(causes?.join(' '), expectedCauses, `${scene.fault}: ${expectedCauses}`);
   }
 });
 
 t.test("the evidence quotes the pod's log, and says when the lost writes were made", async (t) => {
-  t.match(diagnoseScene(crashLoop).causes?.[0]?.evidence, 'web-a logged "FATAL: stale lock file"');
-  t.match(diagnoseScene(losesWritesFrom(8)).causes?.[0]?.evidence, 'between 2.0 s before and 0 ms before');
+  t.match(diagnoseFixture(crashLoop).causes?.[0]?.evidence, 'web-a logged "FATAL: stale lock file"');
+  t.match(diagnoseFixture(losesWritesFrom(8)).causes?.[0]?.evidence, 'between 2.0 s before and 0 ms before');
 });
 
 t.test('a workload that may hold state gets no suggestion to add replicas', async (t) => {
@@ -283,8 +283,8 @@ t.test('a workload that may hold state gets no suggestion to add replicas', asyn
   ];
   for (const store of stores) {
     const pods = [makePod('web-a', unready, { owner: store })];
-    const { causes } = diagnoseScene({
-      ...freeze,
+    const { causes } = diagnoseFixture({
+      ...freezeFailure,
       workloads: [{ ...store, replicas: 1 }],
       pods,
       client: failsBetween(10, 70),

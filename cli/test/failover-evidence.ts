@@ -22,7 +22,7 @@ export interface Scene extends Partial<Evidence> {
   readonly fault: SuiteFault;
   readonly rule: RuleName;
   /** The pods that the fault targets. Default: web-a. */
-  readonly hit?: readonly string[];
+  readonly targetPods?: readonly string[];
   /**
    * Called for every tenth of a second. Returns the test client's log line without its `kubelab` prefix.
    * Undefined logs a success, and '' logs nothing.
@@ -106,7 +106,7 @@ export function failsBetween(from: number, to: number, text = 'ECONNREFUSED', ev
     seconds > from && seconds <= to && Math.round(seconds * 10) % every === 0 ? `fail ${text}` : undefined;
 }
 
-function evidenceOf({
+function buildEvidence({
   workloads = [workload('web')],
   pods = [makePod('web-a'), makePod('web-b')],
   ...scene
@@ -126,12 +126,12 @@ function evidenceOf({
     service: key,
     ready: pods.map(({ uid }) => uid),
   }));
-  const empty = { budgets: [], nodes: [], events: [], why: [], gaps: [], overload: undefined };
-  return { workloads, pods, services, endpoints, ...empty, ...scene };
+  const emptyFields = { budgets: [], nodes: [], events: [], why: [], gaps: [], overload: undefined };
+  return { workloads, pods, services, endpoints, ...emptyFields, ...scene };
 }
 
-export function diagnoseScene(scene: Scene): CaseResult {
-  const { fault: name, rule, hit = ['web-a'], client } = scene;
+export function diagnoseFixture(scene: Scene): CaseResult {
+  const { fault: name, rule, targetPods = ['web-a'], client } = scene;
   const lines = Array.from({ length: 1_000 }, (_, tick) => {
     const text = client?.(tick / 10) ?? 'ok';
     return text && `${new Date(tick * 100).toISOString()} kubelab ${text}`;
@@ -141,13 +141,13 @@ export function diagnoseScene(scene: Scene): CaseResult {
   const kind = faultKinds[name];
   const healedMs = kind === 'planned' || kind === 'crash' ? undefined : 70_000;
   const targets = {
-    pods: hit.map((item) => `default/${item}`),
+    pods: targetPods.map((item) => `default/${item}`),
     node: nodeFaults.includes(name) ? 'node-a' : undefined,
   };
   const faults = [{ text: name, kind, fromMs: 10_000, toMs: healedMs ?? 16_000, healedMs, ...targets }];
-  const empty = { replicas: [], notes: [], limits: {}, timeline: [], output: [], incidents: [], rerun: '' };
+  const emptyFields = { replicas: [], notes: [], limits: {}, timeline: [], output: [], incidents: [], rerun: '' };
   const result: CaseResult = {
-    ...empty,
+    ...emptyFields,
     name,
     id: name,
     verdict: 'failed',
@@ -158,5 +158,5 @@ export function diagnoseScene(scene: Scene): CaseResult {
     violations: [{ rule, text: rule }],
     figures: metricsOf(log, faults, 100_000),
   };
-  return { ...result, causes: diagnose(result, lines, evidenceOf(scene)) };
+  return { ...result, causes: diagnose(result, lines, buildEvidence(scene)) };
 }

@@ -10,12 +10,12 @@ import { isFailoverTest, readFailoverTest } from '../src/features/failover/file/
 import { scenarioSchema } from '../src/features/failover/file/schema.js';
 
 const { disk } = createRealWorld({ host: 'test' });
-const examples = fileURLToPath(new URL('../../../examples/failover', import.meta.url));
-const path = join(examples, 'web/test.yaml');
+const examplesFolder = fileURLToPath(new URL('../../../examples/failover', import.meta.url));
+const path = join(examplesFolder, 'web/test.yaml');
 const applicationYaml = 'manifests: [naive-app.yaml]\nworkload: deploy/web\n';
 const probe = 'client: { http: "http://web/" }\n';
 const readTest = (text: string) => readFailoverTest(disk, { path, text }, { isNewCluster: true });
-const errorOf = (reading: Promise<unknown>) => reading.catch((error: unknown) => error);
+const catchError = (reading: Promise<unknown>) => reading.catch((error: unknown) => error);
 
 t.test('a minimal file runs all suite faults, each for longer than its outage limit', async (t) => {
   const { cases } = await readTest(`${applicationYaml}${probe}expect: { freeze: { outage: 2m } }`);
@@ -65,8 +65,8 @@ t.test('a mistake is reported with its line and cause', async (t) => {
     [`steps: [${'{ sleep: 1s },'.repeat(501)}]`, /at most 500/],
   ];
   for (const [text, reason] of mistakes)
-    t.match(await errorOf(readTest(`${applicationYaml}${text}`)), { file: path, line: 3, reason }, reason.source);
-  t.match(await errorOf(readTest(`workload: sts/web\n${probe}`)), {
+    t.match(await catchError(readTest(`${applicationYaml}${text}`)), { file: path, line: 3, reason }, reason.source);
+  t.match(await catchError(readTest(`workload: sts/web\n${probe}`)), {
     line: 1,
     reason: /have no StatefulSet default\/web/,
   });
@@ -93,7 +93,7 @@ t.test('Helm output that PowerShell saved as UTF-16 is read, and test hooks are 
     (await readIn('chart')).objects.map(({ metadata }) => metadata.name),
     ['migrate'],
   );
-  t.match(await errorOf(readIn('wrong.yaml')), {
+  t.match(await catchError(readIn('wrong.yaml')), {
     file: /wrong.yaml$/,
     line: 6,
     reason: /unknown field "spec.nodeNam"/,
@@ -109,11 +109,11 @@ t.test('the examples are valid, and the published schema is current', async (t) 
     'key-value/redis',
     'key-value/etcd',
   ]) {
-    const file = join(examples, `${name}.yaml`);
+    const file = join(examplesFolder, `${name}.yaml`);
     const text = readFileSync(file, 'utf8').replace(/^images: .*/m, '');
     await t.resolves(readFailoverTest(disk, { path: file, text }, { isNewCluster: true }), name);
   }
-  t.equal(readFileSync(join(examples, 'scenario.schema.json'), 'utf8'), scenarioSchema(), 'npm run generate');
+  t.equal(readFileSync(join(examplesFolder, 'scenario.schema.json'), 'utf8'), scenarioSchema(), 'npm run generate');
 });
 
 t.test('the parser accepts exactly the integer ranges that the schema publishes', async (t) => {
@@ -127,6 +127,6 @@ t.test('the parser accepts exactly the integer ranges that the schema publishes'
     const readWith = (value: number) => readTest(`${applicationYaml}${probe}${parent}:\n  ${name}: ${value}`);
     for (const value of [minimum, maximum]) await t.resolves(readWith(value), `${name}: ${value}`);
     for (const value of [minimum - 1, maximum + 1])
-      t.match(await errorOf(readWith(value)), { line: 5, reason: `${name} must be a whole number` });
+      t.match(await catchError(readWith(value)), { line: 5, reason: `${name} must be a whole number` });
   }
 });

@@ -11,9 +11,9 @@ import { redactLines } from '../src/features/failover/client/output.js';
 import { clientKey } from '../src/features/failover/contract.js';
 import { podState } from '../src/features/failover/readiness.js';
 import {
-  faultDefect,
+  findFaultDefect,
   healingNotes,
-  heldTimes,
+  holdDurationsMs,
   stepFaultDefect,
   unnoticedMisses,
   withoutPatchValues,
@@ -49,18 +49,18 @@ t.test('a node fault must hit the application, but not the test client', async (
     objects: [],
     workload: { kind: deploymentKind, namespace: 'shop', name: 'web' },
   };
-  const defect = (node: string, overrides = {}) =>
-    faultDefect({ text: '', nodes: [node] }, pods, { ...application, ...overrides });
-  t.equal(defect('node-1'), undefined);
-  t.match(defect('node-2'), /client's own node/);
-  t.match(defect('node-3'), /hit nothing/);
-  t.match(defect('node-3', { workload: undefined }), /hit nothing/);
-  t.match(defect('node-4'), /hit nothing/);
+  const defectOnNode = (node: string, overrides = {}) =>
+    findFaultDefect({ text: '', nodes: [node] }, pods, { ...application, ...overrides });
+  t.equal(defectOnNode('node-1'), undefined);
+  t.match(defectOnNode('node-2'), /client's own node/);
+  t.match(defectOnNode('node-3'), /hit nothing/);
+  t.match(defectOnNode('node-3', { workload: undefined }), /hit nothing/);
+  t.match(defectOnNode('node-4'), /hit nothing/);
   t.equal(
-    defect('node-4', { objects: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' } }] }),
+    defectOnNode('node-4', { objects: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'db' } }] }),
     undefined,
   );
-  t.match(faultDefect({ text: '', hits: 0 }, pods, application), /hit nothing/);
+  t.match(findFaultDefect({ text: '', hits: 0 }, pods, application), /hit nothing/);
 });
 
 t.test("a step's fault must not be healed immediately, and must not hit the test client", async (t) => {
@@ -75,22 +75,22 @@ t.test("a step's fault must not be healed immediately, and must not hit the test
   t.equal(stepFaultDefect(makeFaultRecord({ kind: 'kill' }), [], 0), undefined);
   const untimedFault = '{ fault: { kind: pause, target: pod/a }, as: a }';
   const timed = '{ fault: { kind: pause, target: pod/b, duration: 60s } }';
-  t.strictSame(heldTimes(await stepsOf(`${timed}, { heal: all }`), [2_000, 5_000]), [0]);
-  t.strictSame(heldTimes(await stepsOf(`${untimedFault}, { expect: ready }`), [2_000, 2_050]), [50]);
+  t.strictSame(holdDurationsMs(await stepsOf(`${timed}, { heal: all }`), [2_000, 5_000]), [0]);
+  t.strictSame(holdDurationsMs(await stepsOf(`${untimedFault}, { expect: ready }`), [2_000, 2_050]), [50]);
   t.strictSame(
-    heldTimes(await stepsOf(`${untimedFault}, { sleep: 2s }, ${timed}, { heal: a }`), [0, 2_000, 3_000, 3_100]),
+    holdDurationsMs(await stepsOf(`${untimedFault}, { sleep: 2s }, ${timed}, { heal: a }`), [0, 2_000, 3_000, 3_100]),
     [3_000, 60_000],
   );
 });
 
 t.test('a note is added if the client recovers, or starts failing, only after the healing', async (t) => {
-  const held = [
+  const heldFaults = [
     { fromMs: 0, toMs: 4_000 },
     { fromMs: 2_000, toMs: 52_000 },
   ];
-  const note = (fromMs: number, firstErrorMs: number | undefined, toMs: number) =>
-    healingNotes([{ fromMs, firstErrorMs, toMs, isDisturbed: true, isOpen: false }], {
-      held,
+  const note = (fromMs: number, firstErrorAtMs: number | undefined, toMs: number) =>
+    healingNotes([{ fromMs, firstErrorAtMs, toMs, isDisturbed: true, isOpen: false }], {
+      heldFaults,
       faults: [],
     }).join();
   t.equal(note(0, 100, 30_000), '');
@@ -102,9 +102,9 @@ t.test('a note is added if the client recovers, or starts failing, only after th
 
 t.test('a fault on a pod outside the manifests is valid only if it affects the client', async (t) => {
   const misses = [{ text: 'missed', fromMs: 10_000, toMs: 20_000 }];
-  const errorAt = (fromMs: number) => [{ fromMs, toMs: fromMs + 100, isDisturbed: true, isOpen: false }];
-  t.strictSame(unnoticedMisses(misses, errorAt(15_000)), []);
-  t.strictSame(unnoticedMisses(misses, errorAt(5_000)), ['missed']);
+  const gapsWithErrorAt = (fromMs: number) => [{ fromMs, toMs: fromMs + 100, isDisturbed: true, isOpen: false }];
+  t.strictSame(unnoticedMisses(misses, gapsWithErrorAt(15_000)), []);
+  t.strictSame(unnoticedMisses(misses, gapsWithErrorAt(5_000)), ['missed']);
 });
 
 t.test('credentials are redacted from reports, and long client log lines are not truncated', async (t) => {

@@ -7,7 +7,7 @@ import type { CaseResult, Fixes, TestReport } from '../src/features/failover/con
 import { applyPatches, patchesOf, withApplicableChanges } from '../src/features/failover/fixes/patches.js';
 import { suggestFixes, tryFixes } from '../src/features/failover/fixes/trial.js';
 import { markdownReport } from '../src/features/failover/report/markdown.js';
-import { diagnoseScene, failsBetween, makePod, workload } from './failover-evidence.js';
+import { diagnoseFixture, failsBetween, makePod, workload } from './failover-evidence.js';
 
 const web = workload('web', { readinessProbe: { tcpSocket: { port: 8080 } } });
 const deployment = {
@@ -24,14 +24,14 @@ const singleReplica = {
   client: failsBetween(10, 70),
 } as const;
 const failedCases = [
-  diagnoseScene({ ...singleReplica, fault: 'power-off' }),
-  diagnoseScene({ ...singleReplica, fault: 'freeze' }),
+  diagnoseFixture({ ...singleReplica, fault: 'power-off' }),
+  diagnoseFixture({ ...singleReplica, fault: 'freeze' }),
 ];
 /**
  * A second problem, a TCP readiness probe that misses a hang, which appears only after the single replica is
  * fixed.
  */
-const masked = diagnoseScene({
+const masked = diagnoseFixture({
   fault: 'freeze',
   rule: 'recovers',
   workloads: [web],

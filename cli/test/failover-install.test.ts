@@ -18,7 +18,7 @@ import { awaitSetup } from '../src/features/failover/install/setup-wait.js';
 import { Installation } from '../src/features/failover/run/installation.js';
 import type { Session } from '../src/features/failover/session.js';
 import { withImages } from '../src/features/images/image-access.js';
-import { hostWith, manifest, tier } from './failover-applications.js';
+import { createHost, manifest, tier } from './failover-applications.js';
 import { simulatedHost } from './simulated-host.js';
 
 type Response = readonly [code: number, body: unknown];
@@ -99,7 +99,7 @@ async function inSession<T>(
   return result;
 }
 
-function hook(name: string, when: string, weight: string, policy = ''): KubeObject {
+function makeHookJob(name: string, when: string, weight: string, policy = ''): KubeObject {
   const annotations = {
     'helm.sh/hook': when,
     'helm.sh/hook-weight': weight,
@@ -118,23 +118,23 @@ t.test('hooks complete in the order of their weights, in every installation', (t
     manifest('v1/Service/web'),
     manifest('v1/Secret/web'),
     manifest('cert-manager.io/v1/Certificate/web'),
-    hook('seed', 'post-install', '-9'),
-    hook('a', 'pre-upgrade, pre-install', '10', 'hook-succeeded'),
-    hook('b', 'pre-install', '9'),
+    makeHookJob('seed', 'post-install', '-9'),
+    makeHookJob('a', 'pre-upgrade, pre-install', '10', 'hook-succeeded'),
+    makeHookJob('b', 'pre-install', '9'),
   ];
   return inSession({ manifests }, async ({ session, stored, events }) => {
     const installation = new Installation(session);
     for (const round of ['first', 'second']) {
       events.length = 0;
       await installation.install();
-      const expected = [
+      const expectedEvents = [
         'PATCH namespaces/default',
         ...['PATCH jobs/b', 'GET jobs/b', 'PATCH jobs/a', 'GET jobs/a', 'DELETE jobs/a'],
         ...['PATCH secrets/web', 'PATCH services/web'],
         'These objects were skipped, because the cluster lacks their CRDs: Certificate web.',
         ...['PATCH jobs/seed', 'GET jobs/seed'],
       ];
-      t.strictSame(events, expected, round);
+      t.strictSame(events, expectedEvents, round);
       t.equal(await installation.remove(), undefined);
       t.strictSame([...stored.keys()], ['serviceaccounts/default', 'namespaces/default']);
     }
@@ -143,7 +143,7 @@ t.test('hooks complete in the order of their weights, in every installation', (t
 
 t.test('a hook that keeps failing stops the installation, with its log', (t) => {
   const setup: Setup = {
-    manifests: [manifest('v1/Service/web'), hook('migrate', 'pre-install', '0')],
+    manifests: [manifest('v1/Service/web'), makeHookJob('migrate', 'pre-install', '0')],
     pods: [podWith({ restartCount: 3, lastState: { terminated: { exitCode: 7 } } })],
   };
   return inSession(setup, async ({ session, stored }) => {
@@ -216,7 +216,7 @@ t.test("images come from an archive, from Podman, or with the user's login", asy
     response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
     return true;
   };
-  const host = hostWith(t, {
+  const host = createHost(t, {
     'data/cluster.json': JSON.stringify({ port: 6443, nodes: 1, runtime: 'namespace' }),
     '.docker/config.json': JSON.stringify({ auths: { [registry.host]: { auth } } }),
     'images/kubelab/probe/image.json': '{}',

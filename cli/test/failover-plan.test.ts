@@ -9,7 +9,7 @@ import { readFailoverTest } from '../src/features/failover/file/read.js';
 import { probeObstacle } from '../src/features/failover/install/probe-check.js';
 import { createRenderer } from '../src/features/failover/install/renderer.js';
 import { requireKnownKinds } from '../src/features/failover/install/unknown-kinds.js';
-import { documents, type Files, hostWith, manifest, tier } from './failover-applications.js';
+import { toYamlDocuments, type Files, createHost, manifest, tier } from './failover-applications.js';
 
 /**
  * A three-tier application in which web calls api, and api calls db. Each tier is a Deployment followed by
@@ -26,8 +26,8 @@ const ingress = manifest('networking.k8s.io/v1/Ingress/shop', {
 });
 const scriptPrinting = (text: string): string => `#!/bin/sh\necho "$*" >>calls\nprintf %s '${text}'`;
 
-async function derive(t: Test, files: Files, flags: AppFlags = {}) {
-  const host = { ...hostWith(t, files), readStdin: async () => Buffer.from(documents(shop)) };
+async function planAndReadTest(t: Test, files: Files, flags: AppFlags = {}) {
+  const host = { ...createHost(t, files), readStdin: async () => Buffer.from(toYamlDocuments(shop)) };
   const renderer = createRenderer(host);
   const source = await planSource(host, flags, renderer);
   const test = await readFailoverTest(host.world.disk, source, { renderer, isNewCluster: true });
@@ -36,7 +36,7 @@ async function derive(t: Test, files: Files, flags: AppFlags = {}) {
 
 t.test('the plan of a repository lists the entry point first, and ignores unrelated files', async (t) => {
   const patch = manifest('apps/v1/Deployment/web', { replicas: 2 });
-  const { plan } = await derive(t, {
+  const { plan } = await planAndReadTest(t, {
     'k8s/front.yaml': shop.slice(4),
     'k8s/api.yaml': shop.slice(2, 4),
     'k8s/failover.yaml': 'manifests: [{ apiVersion: v1, kind: Secret }]',
@@ -56,8 +56,8 @@ t.test('the plan of a repository lists the entry point first, and ignores unrela
     workload: ['deployment/web', 'deployment/api', 'deployment/db'],
     client: { http: 'http://web:80/', timeout: '2s' },
   });
-  t.strictSame((await derive(t, {}, { app: '-' })).plan, { ...plan, manifests: ['-'] });
-  t.strictSame((await derive(t, { 'a.yaml': shop, 'old/a.yaml': tier('web') })).plan.manifests, ['a.yaml']);
+  t.strictSame((await planAndReadTest(t, {}, { app: '-' })).plan, { ...plan, manifests: ['-'] });
+  t.strictSame((await planAndReadTest(t, { 'a.yaml': shop, 'old/a.yaml': tier('web') })).plan.manifests, ['a.yaml']);
 });
 
 t.test("the probe's address and protocol are derived from the manifests and --entry", async (t) => {
@@ -65,7 +65,7 @@ t.test("the probe's address and protocol are derived from the manifests and --en
     ...manifest('admissionregistration.k8s.io/v1/MutatingWebhookConfiguration/a'),
     webhooks: [{ clientConfig: { service: { name: 'injector' } } }],
   };
-  const headless = {
+  const headlessSpec = {
     clusterIP: 'None',
     ports: [
       { name: 'metrics', port: 80 },
@@ -85,10 +85,10 @@ t.test("the probe's address and protocol are derived from the manifests and --en
     ],
     [[...shop, ...tier('lb', { service: { type: 'LoadBalancer' } })], undefined, { http: 'http://lb:80/' }],
     [[...shop, ...tier('injector', { calls: 'web' }), webhook], undefined, { http: 'http://web:80/' }],
-    [tier('a', { service: headless }), undefined, { http: 'http://a:3000/' }],
+    [tier('a', { service: headlessSpec }), undefined, { http: 'http://a:3000/' }],
   ];
   for (const [objects, entry, client] of cases)
-    t.strictSame((await derive(t, { 'a.yaml': objects }, { entry })).plan.client, {
+    t.strictSame((await planAndReadTest(t, { 'a.yaml': objects }, { entry })).plan.client, {
       ...client,
       timeout: '2s',
     });
@@ -112,20 +112,20 @@ t.test('an error names the flag or the file to change', async (t) => {
     [{ 'Chart.yaml': 'name: shop', 'bin/helm': '#!/bin/sh\necho no tag >&2; exit 1' }, {}, /failed: no tag/],
     [{}, {}, /there is no manifest/],
   ];
-  for (const [files, flags, error] of cases) t.match(await derive(t, files, flags).catch(messageOf), error);
+  for (const [files, flags, error] of cases) t.match(await planAndReadTest(t, files, flags).catch(messageOf), error);
 });
 
 t.test('a chart is rendered once, and the saved plan yields the same test', async (t) => {
-  const hook = (when: string) =>
+  const makeHookJob = (when: string) =>
     manifest('batch/v1/Job/', {}, { generateName: 'migrate-', annotations: { 'helm.sh/hook': when } });
-  const objects = [...shop, hook('pre-install'), { ...hook('pre-upgrade'), unknown: 1 }];
+  const objects = [...shop, makeHookJob('pre-install'), { ...makeHookJob('pre-upgrade'), unknown: 1 }];
   const files = {
     'chart/Chart.yaml': 'name: My_Shop',
     'v.yaml': '',
-    'bin/helm': scriptPrinting(`Pulled: a\nDigest: b\n${documents(objects)}`),
+    'bin/helm': scriptPrinting(`Pulled: a\nDigest: b\n${toYamlDocuments(objects)}`),
   };
   const flags = { app: 'chart', values: ['v.yaml'], set: ['db.password=$1'], namespace: 'shop' };
-  const { host, test } = await derive(t, files, flags);
+  const { host, test } = await planAndReadTest(t, files, flags);
   t.match(
     readFileSync(host.resolvePath('calls'), 'utf8'),
     /^.*=shop --values=\S+v.yaml --set=db.password=\$1 .* my-shop \S+chart\n$/,
@@ -146,15 +146,15 @@ t.test('a chart is rendered once, and the saved plan yields the same test', asyn
 });
 
 t.test('kubectl builds only the kustomizations that the built-in kustomize rejects', async (t) => {
-  const files = { 'a.yaml': shop, 'bin/kubectl': scriptPrinting(documents(tier('other'))) };
+  const files = { 'a.yaml': shop, 'bin/kubectl': scriptPrinting(toYamlDocuments(tier('other'))) };
   const planOf = async (field: string) =>
-    (await derive(t, { ...files, 'kustomization.yaml': `resources: [a.yaml]\n${field}` })).plan;
+    (await planAndReadTest(t, { ...files, 'kustomization.yaml': `resources: [a.yaml]\n${field}` })).plan;
   t.has(await planOf('namespace: shop'), { title: 'web', namespace: 'shop' });
   t.has(await planOf('replacements: []'), { title: 'other' });
 });
 
 t.test('an unknown custom kind can be skipped, but a removed built-in API version is an error', async (t) => {
-  const testWith = async (id: string) => (await derive(t, { 'a.yaml': [...shop, manifest(id)] })).test;
+  const testWith = async (id: string) => (await planAndReadTest(t, { 'a.yaml': [...shop, manifest(id)] })).test;
   const monitored = await testWith('monitoring.coreos.com/v1/ServiceMonitor/web');
   t.doesNotThrow(() => requireKnownKinds(monitored));
   t.throws(() => requireKnownKinds({ ...monitored, skipsUnknownKinds: false }), /add its CRD to manifests/);
@@ -166,7 +166,7 @@ t.test('an unknown custom kind can be skipped, but a removed built-in API versio
 
 t.test('NetworkPolicies for the probe are added only if existing policies would block it', async (t) => {
   const addedPolicies = async (spec: object) => {
-    const { test } = await derive(t, {
+    const { test } = await planAndReadTest(t, {
       'a.yaml': [...shop, manifest('networking.k8s.io/v1/NetworkPolicy/a', spec)],
     });
     return test.objects.slice(shop.length + 1).map(({ metadata }) => metadata.name);
@@ -179,7 +179,7 @@ t.test('NetworkPolicies for the probe are added only if existing policies would 
 });
 
 t.test('the host of an Ingress is probed through the ingress controller', async (t) => {
-  const host = hostWith(t, { 'a.yaml': [...shop, ingress] });
+  const host = createHost(t, { 'a.yaml': [...shop, ingress] });
   const text =
     'manifests: [.]\nworkload: deploy/api\nclient: { http: "http://shop.example.com/v1", body: [1] }';
   const { client } = await readFailoverTest(host.world.disk, { path: host.resolvePath('t.yaml'), text });
@@ -192,7 +192,7 @@ t.test('the host of an Ingress is probed through the ingress controller', async 
 });
 
 t.test('a wrong path fails in seconds, but a server may take time to start', async (t) => {
-  const { test } = await derive(t, { 'a.yaml': shop });
+  const { test } = await planAndReadTest(t, { 'a.yaml': shop });
   const problemAfter = (ms: number, message: string) =>
     probeObstacle(
       test,

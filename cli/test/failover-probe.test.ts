@@ -12,7 +12,7 @@ import t from 'tap';
 const program = fileURLToPath(new URL('../../../images/kubelab/probe/probe.mjs', import.meta.url));
 const requestCount = 10;
 const webServer = (status: number) => httpServer((_, response) => response.writeHead(status).end('hello'));
-const echo = () => createServer((socket) => socket.pipe(socket));
+const tcpEchoServer = () => createServer((socket) => socket.pipe(socket));
 /** Responds with status 409 and echoes the request's method, host, token header and body. */
 const mirror = () =>
   httpServer((request, response) => {
@@ -31,14 +31,14 @@ const cases: readonly (readonly [string, Server, object, string])[] = [
   ['http', webServer(200), { response: 'bye' }, 'fail unexpected response'],
   ['http', mirror(), { ...order, statuses: [409], response: 'DELETE shop.invalid t é' }, 'ok'],
   ['http', webServer(200), { statuses: [201] }, 'fail status 200'],
-  ['tcp', echo(), {}, 'ok'],
-  ['tcp', echo(), { keepAlive: true, send: 'ping', response: 'ping' }, 'ok'],
+  ['tcp', tcpEchoServer(), {}, 'ok'],
+  ['tcp', tcpEchoServer(), { keepAlive: true, send: 'ping', response: 'ping' }, 'ok'],
   // This server never responds, like a frozen pod whose kernel still completes handshakes.
   ['tcp', createServer({ allowHalfOpen: true }), { timeoutMs: 100 }, 'fail timeout'],
 ];
 
-for (const [protocol, server, options, expected] of cases) {
-  t.test(`${protocol} ${JSON.stringify(options)}: ${expected}`, async (t) => {
+for (const [protocol, server, options, expectedLine] of cases) {
+  t.test(`${protocol} ${JSON.stringify(options)}: ${expectedLine}`, async (t) => {
     const sockets: Socket[] = [];
     await once(server.on('connection', (socket) => sockets.push(socket)).listen(0, '127.0.0.1'), 'listening');
     const url = `${protocol}://${'via' in options ? 'shop.invalid' : '127.0.0.1'}:${listeningPort(server)}`;
@@ -57,8 +57,8 @@ for (const [protocol, server, options, expected] of cases) {
       if (isEnough && !child.killed) child.kill('SIGTERM');
     });
     t.strictSame(await once(child, 'close'), [0, null]);
-    t.strictSame([...new Set(lines)], [`kubelab ${expected}`]);
-    if (expected === 'ok')
+    t.strictSame([...new Set(lines)], [`kubelab ${expectedLine}`]);
+    if (expectedLine === 'ok')
       t.equal(sockets.length < lines.length, keepsAlive, 'only keepAlive reuses connections');
     for (const socket of sockets) socket.destroy();
     server.close();

@@ -11,13 +11,13 @@ import { ClusterCache } from '../src/features/failover/run/cluster-cache.js';
 import { settledIncidents } from '../src/features/failover/run/history.js';
 import { cacheSettings } from '../src/features/images/image-cache.adapter.js';
 import { selfTestRecordOf } from '../src/features/machine/containers.js';
-import { fingerprint } from '../src/features/machine/fingerprint.adapter.js';
+import { computeFingerprint } from '../src/features/machine/fingerprint.adapter.js';
 import { readOutcomes, writeOutcomes } from '../src/features/machine/self-test-cache.js';
-import { hostWith } from './failover-applications.js';
+import { createHost } from './failover-applications.js';
 import { inSession } from './failover-session.js';
 
 t.test('a new cluster reuses successful self-tests, and an unusable cache is only a warning', async (t) => {
-  const plain = hostWith(t, { 'supervisor/assets/a': '', 'services/kubelet/assets/a': '', file: '' });
+  const plain = createHost(t, { 'supervisor/assets/a': '', 'services/kubelet/assets/a': '', file: '' });
   const parent = plain.resolvePath('.');
   const host = { ...plain, root: parent };
   const warnings: string[] = [];
@@ -29,7 +29,7 @@ t.test('a new cluster reuses successful self-tests, and an unusable cache is onl
     const cacheFileArgs = [
       host.world.disk,
       selfTestRecordOf(dataDirectory).path,
-      fingerprint(host, dataDirectory),
+      computeFingerprint(host, dataDirectory),
     ] as const;
     const inherited = await readOutcomes(...cacheFileArgs);
     await writeOutcomes(...cacheFileArgs, new Map(Object.entries({ crun: 'failed', runc: '' })));
@@ -45,7 +45,7 @@ t.test('a new cluster reuses successful self-tests, and an unusable cache is onl
 });
 
 t.test("root creates no cache in another user's directory when sudo keeps the environment", async (t) => {
-  const host = hostWith(t, { file: '' });
+  const host = createHost(t, { file: '' });
   const HOME = host.resolvePath('.');
   const user = process.getuid?.() || 1000;
   chownSync(HOME, user, -1);
@@ -58,7 +58,7 @@ t.test("root creates no cache in another user's directory when sudo keeps the en
 
 t.test('image archives are loaded before the cluster exists', async (t) => {
   const manifest = JSON.stringify([{ Config: 'config.json', Layers: [] }]);
-  const host = hostWith(t, { 'manifest.json': manifest, 'config.json': '{}' });
+  const host = createHost(t, { 'manifest.json': manifest, 'config.json': '{}' });
   execFileSync('tar', ['cf', 'saved.tar', 'manifest.json', 'config.json'], { cwd: host.resolvePath('.') });
   const session = await inSession({ objects: [] }, async (opened) => opened);
   const images = [{ path: host.resolvePath('saved.tar'), name: 'shop:1' }];

@@ -19,8 +19,8 @@ t.test('a fault targets a pod that the workload owns, not one that only matches 
 
 t.test('a blocked eviction does not delay other evictions, and the node is uncordoned last', async (t) => {
   const { writes, failures } = await runCase({ objects: shop() });
-  const drain = writes.flatMap((write) => /[\w-]+(?=\/eviction)|(?<="unschedulable":)\w+/.exec(write) ?? []);
-  t.strictSame([...drain.slice(0, 3), drain.at(-1)], ['true', 'mailer-0', 'web-0', 'null']);
+  const drainRequests = writes.flatMap((write) => /[\w-]+(?=\/eviction)|(?<="unschedulable":)\w+/.exec(write) ?? []);
+  t.strictSame([...drainRequests.slice(0, 3), drainRequests.at(-1)], ['true', 'mailer-0', 'web-0', 'null']);
   t.match(failures.join(), /the drain did not complete/);
 });
 

@@ -15,7 +15,7 @@ interface FaultState {
 interface ApplicationModel {
   readonly kind?: 'DaemonSet' | 'StatefulSet';
   /** Every second operation fails while this function returns true. */
-  readonly fails?: (moment: FaultState) => boolean;
+  readonly failsWhen?: (moment: FaultState) => boolean;
   readonly restartsAgain?: (moment: FaultState) => boolean;
   readonly container?: object;
   readonly nodes?: number;
@@ -26,9 +26,9 @@ interface ApplicationModel {
 
 /** db-N runs on node-N. A node becomes NotReady after 50 s. */
 async function runStrictCase(fault: string, model: ApplicationModel = {}) {
-  const { kind = 'DaemonSet', fails, restartsAgain, container = {}, nodes = 4 } = model;
+  const { kind = 'DaemonSet', failsWhen, restartsAgain, container = {}, nodes = 4 } = model;
   const injections: Injection[] = [];
-  const holds = (condition: ApplicationModel['fails'], tick: number): boolean => {
+  const isTrueAt = (condition: ApplicationModel['failsWhen'], tick: number): boolean => {
     const lastInjection = injections.findLast(({ fromTick }) => fromTick <= tick);
     if (lastInjection === undefined || condition === undefined) return false;
     const sinceHealing = (tick - lastInjection.toTick) / 10;
@@ -48,7 +48,7 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
       status: Object.fromEntries(statusFields.map((name) => [name, 3])),
     }),
     ...Array.from({ length: nodes }, (_, index) => {
-      const isLost = holds(
+      const isLost = isTrueAt(
         ({ target, isActive, ageSeconds }) => target === `node-${index}` && isActive && ageSeconds > 50,
         tick,
       );
@@ -56,7 +56,7 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
     }),
     ...[0, 1, 2].map((index) => {
       const hasCrashed = fault === 'crash' && injections.some(({ target }) => target.endsWith(`db-${index}`));
-      const containerStatuses = [{ restartCount: Number(hasCrashed) + Number(holds(restartsAgain, tick)) }];
+      const containerStatuses = [{ restartCount: Number(hasCrashed) + Number(isTrueAt(restartsAgain, tick)) }];
       const spec = { nodeName: `node-${index}`, containers: [container] };
       return makeObject(`Pod/db-${index}`, { spec, status: { ...readyStatus, containerStatuses } }, `${kind}/db`);
     }),
@@ -73,7 +73,7 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
     objectsAt,
     injections,
     testYaml: [`workload: ${kind}/db`, ...lines].join('\n'),
-    lineAt: (tick) => (tick % 2 === 0 && holds(fails, tick) ? 'fail' : 'ok'),
+    lineAt: (tick) => (tick % 2 === 0 && isTrueAt(failsWhen, tick) ? 'fail' : 'ok'),
   });
   return {
     ...result,
@@ -94,81 +94,81 @@ const forSeconds =
 
 /** `outcome` is the expected verdict, followed by the names of the violated rules. */
 const verdicts: readonly [name: string, fault: string, model: ApplicationModel, outcome: string][] = [
-  ['half of the requests fail until the healing', 'freeze', { fails: whileActive }, 'FAILED recovers'],
+  ['half of the requests fail until the healing', 'freeze', { failsWhen: whileActive }, 'FAILED recovers'],
   [
     'an outage limit does not excuse that',
     'freeze',
-    { fails: whileActive, testFields: { expect: { outage: '5s' } } },
+    { failsWhen: whileActive, testFields: { expect: { outage: '5s' } } },
     'FAILED recovers',
   ],
   [
     'nor does a short duration',
     'freeze',
-    { fails: whileActive, suite: { duration: '10s' } },
+    { failsWhen: whileActive, suite: { duration: '10s' } },
     'FAILED recovers',
   ],
   [
     'a released file is only marked',
     'freeze',
-    { fails: whileActive, testFields: { strict: false } },
+    { failsWhen: whileActive, testFields: { strict: false } },
     'passed (--strict: fails) recovers',
   ],
   [
     'a short fault decides nothing',
     'freeze',
-    { fails: whileActive, suite: { duration: '10s' }, testFields: { strict: false } },
+    { failsWhen: whileActive, suite: { duration: '10s' }, testFields: { strict: false } },
     'passed (--strict: undecided) decided',
   ],
-  ['a slow recovery', 'freeze', { fails: forSeconds(80) }, 'FAILED recovers'],
+  ['a slow recovery', 'freeze', { failsWhen: forSeconds(80) }, 'FAILED recovers'],
   [
     'a recovery limit allows it',
     'freeze',
-    { fails: forSeconds(80), testFields: { expect: { recovery: '90s' } } },
+    { failsWhen: forSeconds(80), testFields: { expect: { recovery: '90s' } } },
     'passed',
   ],
-  ['errors after the node is NotReady', 'isolation', { fails: whileActive }, 'FAILED recovers'],
+  ['errors after the node is NotReady', 'isolation', { failsWhen: whileActive }, 'FAILED recovers'],
   [
     'errors every 15 s',
     'freeze',
-    { fails: ({ ageSeconds, isActive }) => isActive && ageSeconds % 15 > 4 && ageSeconds % 15 < 5 },
+    { failsWhen: ({ ageSeconds, isActive }) => isActive && ageSeconds % 15 > 4 && ageSeconds % 15 < 5 },
     'FAILED recovers',
   ],
   [
     'a long outage when the replica returns',
     'freeze',
-    { fails: ({ sinceHealing }) => sinceHealing > 1 && sinceHealing < 50 },
+    { failsWhen: ({ sinceHealing }) => sinceHealing > 1 && sinceHealing < 50 },
     'FAILED stays-up',
   ],
   [
     'an error rate limit allows a late error',
     'api-outage',
-    { fails: ({ ageSeconds }) => ageSeconds > 57 && ageSeconds < 57.5, testFields: { expect: { errorRate: '1%' } } },
+    { failsWhen: ({ ageSeconds }) => ageSeconds > 57 && ageSeconds < 57.5, testFields: { expect: { errorRate: '1%' } } },
     'passed',
   ],
-  ['errors that never stop', 'crash', { fails: () => true }, 'FAILED recovers'],
+  ['errors that never stop', 'crash', { failsWhen: () => true }, 'FAILED recovers'],
   ['a late crash', 'crash', { restartsAgain: ({ ageSeconds }) => ageSeconds > 15 }, 'FAILED stays-up'],
   [
     'a late outage',
     'freeze',
-    { kind: 'StatefulSet', fails: ({ sinceHealing }) => sinceHealing > 6 && sinceHealing < 9 },
+    { kind: 'StatefulSet', failsWhen: ({ sinceHealing }) => sinceHealing > 6 && sinceHealing < 9 },
     'FAILED stays-up',
   ],
   [
     'an error late in an API outage',
     'api-outage',
-    { fails: ({ ageSeconds }) => ageSeconds > 50 && ageSeconds < 51 },
+    { failsWhen: ({ ageSeconds }) => ageSeconds > 50 && ageSeconds < 51 },
     'FAILED no-errors',
   ],
   [
     'a general outage limit keeps that rule',
     'api-outage',
-    { fails: forSeconds(2), testFields: { expect: { outage: '5s' } } },
+    { failsWhen: forSeconds(2), testFields: { expect: { outage: '5s' } } },
     'FAILED no-errors',
   ],
   [
     'a limit for the fault replaces it',
     'api-outage',
-    { fails: forSeconds(2), testFields: { expect: { 'api-outage': { outage: '5s' } } } },
+    { failsWhen: forSeconds(2), testFields: { expect: { 'api-outage': { outage: '5s' } } } },
     'passed',
   ],
   ["a replica on the client's node", 'power-off', { kind: 'StatefulSet', nodes: 3 }, 'UNDECIDED decided'],
@@ -180,30 +180,30 @@ for (const [name, fault, model, outcome] of verdicts)
   t.test(`${fault}: ${name}`, async (t) => t.equal((await runStrictCase(fault, model)).outcome, outcome));
 
 t.test('errors before Kubernetes notices a dead node are reported, but do not fail the test', async (t) => {
-  const { outcome, notes, heldSeconds } = await runStrictCase('power-off', { fails: forSeconds(50) });
+  const { outcome, notes, heldSeconds } = await runStrictCase('power-off', { failsWhen: forSeconds(50) });
   t.strictSame([outcome, heldSeconds], ['passed', [60]]);
   t.match(notes.join(), /250 operations failed in the 50.* before Kubernetes marked node-0 NotReady/);
 });
 
 t.test('a fault lasts until the client has recovered and probes have had their effect', async (t) => {
-  const held = async (model: ApplicationModel) =>
-    (await runStrictCase('freeze', { fails: forSeconds(5), ...model })).heldSeconds;
-  t.strictSame(await held({}), [35]);
-  t.strictSame(await held({ fails: forSeconds(45) }), [55]);
-  t.strictSame(await held({ fails: whileActive }), [60]);
-  t.strictSame(await held({ container: { livenessProbe: { periodSeconds: 20 } } }), [95]);
+  const heldSecondsOf = async (model: ApplicationModel) =>
+    (await runStrictCase('freeze', { failsWhen: forSeconds(5), ...model })).heldSeconds;
+  t.strictSame(await heldSecondsOf({}), [35]);
+  t.strictSame(await heldSecondsOf({ failsWhen: forSeconds(45) }), [55]);
+  t.strictSame(await heldSecondsOf({ failsWhen: whileActive }), [60]);
+  t.strictSame(await heldSecondsOf({ container: { livenessProbe: { periodSeconds: 20 } } }), [95]);
 });
 
 t.test(
   'faults hit each StatefulSet pod, the Lease holder, or the replica that the client uses',
   async (t) => {
     const tested = async (model: ApplicationModel) =>
-      (await runStrictCase('freeze', { fails: forSeconds(5), ...model })).tested;
+      (await runStrictCase('freeze', { failsWhen: forSeconds(5), ...model })).tested;
     t.equal(await tested({ kind: 'StatefulSet' }), 'db-0,db-1,db-2');
     t.equal(await tested({ kind: 'StatefulSet', suite: { replicas: 2 } }), 'db-0,db-1');
     t.equal(await tested({ leaseHolder: 'db-2_1234' }), 'db-2');
     const pinned = await runStrictCase('freeze', {
-      fails: ({ target, isActive }) => isActive && target.endsWith('db-1'),
+      failsWhen: ({ target, isActive }) => isActive && target.endsWith('db-1'),
     });
     t.strictSame([pinned.tested, pinned.outcome], ['db-0,db-1', 'FAILED recovers']);
   },

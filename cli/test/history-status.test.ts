@@ -7,7 +7,7 @@ import { formatHistoryStatus } from '../src/actions/history/history-status.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const noon = Date.UTC(2026, 0, 1, 12);
-const healthy: HistoryStatus = {
+const healthyStatus: HistoryStatus = {
   ageMaxMs: 8 * 3_600_000,
   parts: [
     { name: 'logs', bytes: 3 * 2 ** 19, bytesMax: 512 * 2 ** 20, oldestMs: noon },
@@ -18,7 +18,7 @@ const healthy: HistoryStatus = {
 };
 
 t.test('the table shows the size, limit and oldest record of each kind of stored data', async (t) => {
-  t.strictSame(formatHistoryStatus(terminal, healthy), [
+  t.strictSame(formatHistoryStatus(terminal, healthyStatus), [
     'PART   SIZE      LIMIT     OLDEST RECORD',
     'logs   1.5 MiB   512 MiB   2026-01-01T12:00:00Z',
     'gaps   0 B       16 KiB    -',
@@ -34,7 +34,7 @@ t.test('drops are summed per source, and unreachable components and a full disk 
     { source: 'node-1', lane: 'spans', count: 3, timeMs: noon + 1_000 },
     { source: 'default/flood/main', lane: 'logs', count: 50, timeMs: noon + 2_000 },
   ];
-  const status = { ...healthy, gaps, unreached: ['node-2', 'kube-proxy-2'], problem: 'no space left' };
+  const status = { ...healthyStatus, gaps, unreached: ['node-2', 'kube-proxy-2'], problem: 'no space left' };
   t.strictSame(formatHistoryStatus(terminal, status).slice(-7), [
     'SOURCE               RECORDS   DROPPED   LAST TIME',
     'node-1               spans     3         2026-01-01T12:00:01Z',
@@ -53,6 +53,6 @@ t.test('the list of sources is truncated with a notice', async (t) => {
     count: 1,
     timeMs: n,
   }));
-  const lines = formatHistoryStatus(terminal, { ...healthy, gaps });
+  const lines = formatHistoryStatus(terminal, { ...healthyStatus, gaps });
   t.match(lines.slice(-2), [/^pod-24 /, 'and 5 more; -o json lists them']);
 });

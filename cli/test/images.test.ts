@@ -108,9 +108,9 @@ t.test('pull with the credentials of docker login', async (t) => {
     images: [{ name: imageName, manifest: { mediaType: manifestType } }],
     pulls: { length: 0 },
   });
-  const helper = `#!/bin/sh
+  const helperScript = `#!/bin/sh
 [ "$1 $(cat)" = "get ${registry.host}" ] && echo '{"Username": "me", "Secret": "secret"}'`;
-  writeFixture('bin/docker-credential-mine', helper);
+  writeFixture('bin/docker-credential-mine', helperScript);
   chmodSync(join(directory, 'bin/docker-credential-mine'), 0o755);
   for (const config of [
     { credsStore: 'mine' },

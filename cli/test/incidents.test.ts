@@ -114,23 +114,23 @@ t.test('--follow shows each step once, even a late step, and survives a history-
   const ongoing = { state: 'ongoing', recoveredMs: undefined } as const;
   const late: StepRow = [5, 'etcd-raft-0', 'raft.leaderLost', victim, 'loses its leader', 1];
   const correctedStep: StepRow = [5, 'etcd-raft-2', 'component.ended', victim, 'ends', 1];
-  const elected: StepRow = [90, 'etcd-raft-0', 'raft.elected', 'term/4', 'leads in term 4', 2];
+  const electionStep: StepRow = [90, 'etcd-raft-0', 'raft.elected', 'term/4', 'leads in term 4', 2];
   const query = mockHistory(() => {
     const nowMs = world.clock.monotonicMs();
     if (nowMs < 1_000) return [];
     if (nowMs < 2_000) return [incidentOf(kill.slice(0, 2), ongoing)];
     if (nowMs < 3_000) throw new NoHistoryError('history-0 does not answer');
-    return [incidentOf([...kill.slice(0, 1), late, correctedStep, elected])];
+    return [incidentOf([...kill.slice(0, 1), late, correctedStep, electionStep])];
   });
   const shownSteps: string[] = [];
   const host = { world, terminal };
-  const following = waitForIncident(host, { query }).then(async (id) =>
+  const finalIncident = waitForIncident(host, { query }).then(async (id) =>
     followIncident(host, { query }, await query('incident', { id }), ({ step }) => {
       shownSteps.push(`${step.number} ${step.text} ${step.causes.map((cause) => cause.step)}`.trim());
     }),
   );
   await simulation.run({ untilMs: 5_000 });
-  t.equal((await following).state, 'resolved');
+  t.equal((await finalIncident).state, 'resolved');
   t.strictSame(shownSteps, ['1 kills etcd-raft-2', '2 ends 1', '3 loses its leader 1', '4 leads in term 4 3']);
 });
 
@@ -140,8 +140,8 @@ t.test(
     let currentIncident = incidentOf(kill);
     const queryHistory = mockHistory(() => [currentIncident]);
     let elapsedMs = 0;
-    const observe = (earlierMs: number) =>
-      recoveryFromIncident(queryHistory, { victim: 'etcd-raft-2', earlierMs, elapsedMs: () => elapsedMs })();
+    const observe = (previousExitAtMs: number) =>
+      recoveryFromIncident(queryHistory, { victim: 'etcd-raft-2', previousExitAtMs, elapsedMs: () => elapsedMs })();
     t.strictSame(await observe(0), {
       succession: 'etcd-raft-0 leads after 0.09 s',
       restartLine: 'etcd-raft-2 was started again and is ready after 1.5 s',

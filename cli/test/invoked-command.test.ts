@@ -3,7 +3,7 @@ import { adaptQuotedCommands } from '../src/cluster/data-directory.js';
 import { invokedCommand } from '../src/host/invoked-command.js';
 
 const npx = 'npx --no -- kubelab';
-const hostOf = (cliEntry: string, env: Readonly<Record<string, string>>) => ({
+const makeHost = (cliEntry: string, env: Readonly<Record<string, string>>) => ({
   cliEntry,
   env,
   dataDirectory: '/shop/.kubelab',
@@ -19,11 +19,11 @@ t.test('hints repeat the command that the user typed', async (t) => {
     ['/my lab/cli/bin/kubelab.mjs', {}, "node '/my lab/cli/bin/kubelab.mjs'"],
     ['/kubelab/dist/kubelab.mjs', { KUBELAB_COMMAND: '../kubelab' }, '../kubelab'],
   ] as const)
-    t.equal(invokedCommand(hostOf(entry, env)), command);
+    t.equal(invokedCommand(makeHost(entry, env)), command);
 });
 
 t.test("a suggested npx command puts kubelab's flags after `--`, so that npx ignores them", async (t) => {
-  const host = hostOf('/shop/node_modules/.bin/kubelab', { PATH: '/shop/node_modules/.bin' });
+  const host = makeHost('/shop/node_modules/.bin/kubelab', { PATH: '/shop/node_modules/.bin' });
   t.equal(
     adaptQuotedCommands(host, '/shop/.kubelab-a', "see 'kubelab status'"),
     `see '${npx} --name a status'`,

@@ -42,8 +42,8 @@ t.test('a program caches its compiled code for the next start', async (t) => {
   t.equal(runProgram('--max-lazy'), 'false', 'the rejected cache was replaced');
   const whole = readFileSync(cachePath);
   const half = whole.length >> 1;
-  for (const damaged of [whole.subarray(0, 0), whole.subarray(0, half), Buffer.from(whole).fill(0, half)]) {
-    writeFileSync(cachePath, damaged);
+  for (const damagedCache of [whole.subarray(0, 0), whole.subarray(0, half), Buffer.from(whole).fill(0, half)]) {
+    writeFileSync(cachePath, damagedCache);
     t.equal(runProgram('--max-lazy'), 'undefined', 'V8 does not get damaged code, which could crash it');
     t.equal(runProgram('--max-lazy'), 'false', 'the damaged cache was replaced');
   }

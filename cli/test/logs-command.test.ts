@@ -99,17 +99,17 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
   };
   // Records lost lines just before the line with index `lineIndex`. The same number is used as the count of lost
   // lines.
-  const gap = (lineIndex: number) =>
+  const addGap = (lineIndex: number) =>
     history.gaps.push({ source: 'node-1', lane: 'logs', count: lineIndex, timeMs: startMs + lineIndex });
-  return { simulation, world, history, printed, addLine, gap, start, run };
+  return { simulation, world, history, printed, addLine, addGap, start, run };
 }
 
 t.test('several pages of lines are printed in order, with each gap in its place', async (t) => {
-  const { run, gap } = setUpCommand([...'abcdefghijk']);
+  const { run, addGap } = setUpCommand([...'abcdefghijk']);
   t.strictSame(await run({}), [...'abcdefghijk']);
   t.strictSame(await run({}, { tail: 7 }), [...'efghijk']);
-  gap(2);
-  gap(9);
+  addGap(2);
+  addGap(9);
   const lost = (count: number) => `-- ${count} lines of node-1 were lost`;
   t.strictSame(await run({}), [...'ab', lost(2), ...'cdefghi', lost(9), ...'jk']);
   t.strictSame(await run({}, { tail: 4 }), [...'hi', lost(9), ...'jk']);
@@ -117,19 +117,19 @@ t.test('several pages of lines are printed in order, with each gap in its place'
 });
 
 t.test('--follow prints every line and gap once, even after history-0 was down', async (t) => {
-  const { simulation, world, history, printed, addLine, gap, start } = setUpCommand([...'ab']);
+  const { simulation, world, history, printed, addLine, addGap, start } = setUpCommand([...'ab']);
   const work = async () => {
-    const finished = t.rejects(start({}, { follow: true, tail: 1 }), /refused/);
+    const rejection = t.rejects(start({}, { follow: true, tail: 1 }), /refused/);
     await world.timers.sleep(2_000);
     history.failure = new NoHistoryError('history-0 is not responding');
     [...'cdefg'].forEach(addLine);
-    gap(2);
+    addGap(2);
     await world.timers.sleep(5_000);
     history.failure = undefined;
     await world.timers.sleep(5_000);
     history.delayMs = 4_000;
     history.failure = new UsageError('refused');
-    await finished;
+    await rejection;
   };
   await Promise.all([work(), simulation.run({ untilMs: world.clock.nowMs() + 60_000 })]);
   t.strictSame(printed, [

@@ -8,11 +8,11 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
 import type { ContainerFacts } from '../src/features/machine/facts.js';
 import { findingsOf } from '../src/features/machine/findings.js';
-import { fingerprint } from '../src/features/machine/fingerprint.adapter.js';
+import { computeFingerprint } from '../src/features/machine/fingerprint.adapter.js';
 import { findWorkingRuntime, type MachineChecks } from '../src/features/machine/search.js';
 import { readOutcomes, writeOutcomes } from '../src/features/machine/self-test-cache.js';
 
-interface Faults {
+interface MachineProblems {
   readonly network?: string;
   /** The placements for which the privileges are missing. */
   readonly rights?: Partial<Record<Placement, string>>;
@@ -21,7 +21,7 @@ interface Faults {
 }
 
 /** Returns the result of the search on a machine with these problems, and the attempts that it made. */
-async function search({ network, rights = {}, runtimes = {} }: Faults, fixed?: Placement) {
+async function search({ network, rights = {}, runtimes = {} }: MachineProblems, fixedPlacement?: Placement) {
   const attempts: string[] = [];
   const listOf = async (line: string | undefined) => (line === undefined ? [] : [line]);
   const machine: MachineChecks = {
@@ -34,7 +34,7 @@ async function search({ network, rights = {}, runtimes = {} }: Faults, fixed?: P
       return rights[placement] === undefined ? runtimes[ociRuntime] : 'not permitted';
     },
   };
-  return { ...(await findWorkingRuntime(machine, fixed)), attempts };
+  return { ...(await findWorkingRuntime(machine, fixedPlacement)), attempts };
 }
 
 t.test('the first runtime that starts a container is chosen', async (t) => {
@@ -85,7 +85,7 @@ t.test('the results of test containers are cached until a program or a script ch
   const root = t.testdir({ node: 'a', supervisor: { assets: {} }, services: { kubelet: { assets: {} } } });
   const { disk } = createRealWorld({ host: 'machine-test' });
   const path = `${root}/outcomes.json`;
-  const currentFingerprint = () => fingerprint({ root, node: `${root}/node`, version: '1' }, root);
+  const currentFingerprint = () => computeFingerprint({ root, node: `${root}/node`, version: '1' }, root);
   const outcomes = new Map([['machine crun', '']]);
   mkdirSync(`${root}/dist`);
   for (const file of ['node', 'dist/kubelet.mjs', 'supervisor/assets/init.sh']) {

@@ -7,7 +7,7 @@ import type { Terminal } from '@kubelab/terminal';
 import t from 'tap';
 import { formatObjectHistory } from '../src/actions/trace/history-lines.js';
 import { revisionCauseLines } from '../src/actions/trace/trace-object.js';
-import { historyOf } from '../src/features/trace/object-history.js';
+import { describeRevisions } from '../src/features/trace/object-history.js';
 import { statesOf } from '../src/features/trace/object-states.js';
 
 const terminal: Terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
@@ -43,7 +43,7 @@ async function readStates(records: ChangeRecord[], etcdRevisions?: readonly (rea
 }
 
 const linesOf = ({ states }: Awaited<ReturnType<typeof readStates>>, spans: SpanRecord[] = []) =>
-  formatObjectHistory(terminal, historyOf(states, spans, false), 0).map((line) => line.trim().replace(/ +/g, ' '));
+  formatObjectHistory(terminal, describeRevisions(states, spans, false), 0).map((line) => line.trim().replace(/ +/g, ' '));
 
 t.test('without etcd, deletion and recreation are shown, and unreported writes are marked', async (t) => {
   const records = [makeRecord(1, 0), makeRecord(3, 2), makeRecord(4, 3, { type: 'deleted' }), makeRecord(5, 0)];

@@ -3,7 +3,7 @@
 
 import { type ClusterOptions, components, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
 import { scalableKinds } from '@kubelab/supervisor/kinds';
-import { beginChange, finish, namesIn, withNumbers, withoutKinds } from '@kubelab/supervisor/reconfigure';
+import { beginChange, completePhase, namesIn, withNumbers, withoutKinds } from '@kubelab/supervisor/reconfigure';
 import { reconfigureMethods } from '@kubelab/supervisor/service';
 import type { RequestContext } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
@@ -29,7 +29,7 @@ const phasesOf = ({ own = {} }: ClusterOptions) =>
 
 t.test('a new instance gets the lowest free number, and a removed one loses its settings', async (t) => {
   const { cluster: leaving } = beginChange(baseCluster, { action: 'remove', name: 'node-1', force: false });
-  const smaller = finish(leaving, 'node-1');
+  const smaller = completePhase(leaving, 'node-1');
   t.strictSame(
     [smaller.nodes, namesIn(smaller, 'kube-proxy'), smaller.own],
     [1, ['kube-proxy-2'], undefined],
@@ -45,7 +45,7 @@ t.test(
     const { cluster } = beginChange(baseCluster, parseAddition('member'));
     t.notMatch(flagOf(cluster, 'apiserver-0', '--etcd-servers'), ':6467');
     t.match(flagOf(cluster, 'etcd-raft-3', '--initial-cluster'), 'etcd-raft-3=127.0.0.1:6467');
-    t.match(flagOf(finish(cluster, 'etcd-raft-3'), 'apiserver-0', '--etcd-servers'), ':6467');
+    t.match(flagOf(completePhase(cluster, 'etcd-raft-3'), 'apiserver-0', '--etcd-servers'), ':6467');
     t.equal(flagOf(cluster, 'etcd-raft-0', '--initial-cluster-state'), 'existing');
   },
 );
@@ -153,10 +153,10 @@ schedulerConfig: s.yaml`);
 });
 
 t.test('in an existing cluster, --config marks etcd members and nodes as joining or leaving', async (t) => {
-  const grown = withConfig(withoutKinds(baseCluster, ['dns']), parseConfig('members: 5\nnodes: 1'), true);
-  t.strictSame(phasesOf(grown), ['etcd-raft-3 joining', 'etcd-raft-4 joining', 'node-2 leaving']);
-  t.strictSame([grown.own?.['etcd-raft-0'], namesIn(grown, 'dns').length], [{ joins: true }, 2]);
-  t.strictSame(withConfig(grown, parseConfig('members: 5\nnodes: 1'), true), grown);
+  const grownCluster = withConfig(withoutKinds(baseCluster, ['dns']), parseConfig('members: 5\nnodes: 1'), true);
+  t.strictSame(phasesOf(grownCluster), ['etcd-raft-3 joining', 'etcd-raft-4 joining', 'node-2 leaving']);
+  t.strictSame([grownCluster.own?.['etcd-raft-0'], namesIn(grownCluster, 'dns').length], [{ joins: true }, 2]);
+  t.strictSame(withConfig(grownCluster, parseConfig('members: 5\nnodes: 1'), true), grownCluster);
   const shrunk = withConfig(baseCluster, parseConfig('members: 1'), true);
   t.strictSame(phasesOf(shrunk), ['etcd-raft-1 leaving', 'etcd-raft-2 leaving']);
 });

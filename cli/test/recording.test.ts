@@ -119,9 +119,9 @@ t.test('`trace replay` prints the recorded messages, notes and role changes', as
       '',
     ],
   );
-  const filtered = replay(path, '--speed', '100x', '--from', 'etcd-raft', '--to', 'etcd-raft-1');
+  const filteredReplay = replay(path, '--speed', '100x', '--from', 'etcd-raft', '--to', 'etcd-raft-1');
   t.match(
-    filtered.stdout.trim(),
+    filteredReplay.stdout.trim(),
     /^12:00:00\.010 .* AppendEntries .*$/,
     'replay takes the filters of --follow, and prints only matches',
   );

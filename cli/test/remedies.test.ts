@@ -3,7 +3,7 @@
 import { type ComponentStatus, dockerAdvice, unfinishedChange } from '@kubelab/supervisor/control';
 import { parseInstanceName } from '@kubelab/topology';
 import t from 'tap';
-import { healthOf } from '../src/features/lifecycle/health.js';
+import { assessHealth } from '../src/features/lifecycle/health.js';
 import { remediesOf } from '../src/features/lifecycle/remedies.js';
 
 type StatusOverrides = Readonly<Record<string, Partial<ComponentStatus>>>;
@@ -39,8 +39,8 @@ const remedies = (overrides: StatusOverrides): string[] => remediesOf(statuses(o
 const dockerCommandsFor = (overrides: StatusOverrides): string[][] =>
   remedies(overrides).map((line) => line.match(/docker compose [^']+/g) ?? []);
 
-const failedContainers = (how: Parameters<typeof dockerAdvice>[1], ...failedNames: string[]): StatusOverrides =>
-  Object.fromEntries(failedNames.map((name) => [name, { needsDocker: dockerAdvice(name, how, componentNames) }]));
+const failedContainers = (failureMode: Parameters<typeof dockerAdvice>[1], ...failedNames: string[]): StatusOverrides =>
+  Object.fromEntries(failedNames.map((name) => [name, { needsDocker: dockerAdvice(name, failureMode, componentNames) }]));
 
 t.test('the advice for several killed containers is merged into one line', async (t) => {
   t.strictSame(remedies({}), []);
@@ -53,9 +53,9 @@ t.test('the advice for several killed containers is merged into one line', async
 });
 
 t.test("after a node's machine container was recreated, one command repairs every container", async (t) => {
-  const detached = failedContainers('ended', 'node-1', 'kube-proxy-1');
-  t.strictSame(dockerCommandsFor(detached), [[`${recreate} node-1 kube-proxy-1`]]);
-  t.strictSame(dockerCommandsFor({ ...detached, ...failedContainers('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2') }), [
+  const detachedContainers = failedContainers('ended', 'node-1', 'kube-proxy-1');
+  t.strictSame(dockerCommandsFor(detachedContainers), [[`${recreate} node-1 kube-proxy-1`]]);
+  t.strictSame(dockerCommandsFor({ ...detachedContainers, ...failedContainers('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2') }), [
     [`${recreate} etcd-raft-2 node-1 kube-proxy-1 machine-2 node-2 kube-proxy-2`],
   ]);
 });
@@ -90,7 +90,7 @@ t.test(
   'a member without data does not count for the quorum; no `kubelab start` hint for a container',
   async (t) => {
     const components = statuses({ 'etcd-raft-1': lost, ...failedContainers('gone', 'etcd-raft-2') });
-    t.strictSame(healthOf({ ready: false, components }, false), {
+    t.strictSame(assessHealth({ ready: false, components }, false), {
       health: 'noMajority',
       text: 'is not serving: etcd has no quorum (it needs 2 of 3 members, and has 1)',
     });
@@ -99,14 +99,14 @@ t.test(
 
 t.test('a busy node does not mask a lost quorum, and a busy etcd member counts as present', async (t) => {
   const busyStatus = { state: 'unresponsive', mayBeBusy: true } as const;
-  const health = (overrides: StatusOverrides) => healthOf({ ready: false, components: statuses(overrides) }, false);
-  t.equal(health({ 'etcd-raft-0': {}, 'etcd-raft-1': {}, 'node-1': busyStatus }).health, 'noMajority');
-  t.match(health({ 'etcd-raft-0': {}, 'etcd-raft-1': busyStatus }).text, 'etcd-raft-1 may only be busy');
+  const healthFor = (overrides: StatusOverrides) => assessHealth({ ready: false, components: statuses(overrides) }, false);
+  t.equal(healthFor({ 'etcd-raft-0': {}, 'etcd-raft-1': {}, 'node-1': busyStatus }).health, 'noMajority');
+  t.match(healthFor({ 'etcd-raft-0': {}, 'etcd-raft-1': busyStatus }).text, 'etcd-raft-1 may only be busy');
 });
 
 t.test('a member that waits to join has lost its data, unless it is being added', async (t) => {
-  const empty = { state: 'starting', waitsToJoin: true } as const;
-  t.match(remedies({ 'etcd-raft-1': empty, 'etcd-raft-2': empty }).join(), 'restore FILE');
+  const waitingToJoin = { state: 'starting', waitsToJoin: true } as const;
+  t.match(remedies({ 'etcd-raft-1': waitingToJoin, 'etcd-raft-2': waitingToJoin }).join(), 'restore FILE');
   const change = { phase: 'replacing', step: 'starts' } as const;
-  t.notMatch(remedies({ 'etcd-raft-1': { ...empty, change } }).join(), 'lost');
+  t.notMatch(remedies({ 'etcd-raft-1': { ...waitingToJoin, change } }).join(), 'lost');
 });

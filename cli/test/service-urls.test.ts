@@ -28,7 +28,7 @@ const ingress = (name: string, ip: string): Ingress => ({
  */
 function urlTable(inContainers: boolean, range: string): string[] {
   const webSpec = { type: 'LoadBalancer', ports: [{ port: 443, nodePort: 30_081 }, { port: 81 }] };
-  const dns = { type: 'NodePort', ports: [{ port: 53, protocol: 'UDP', nodePort: 32_000 }] };
+  const dnsSpec = { type: 'NodePort', ports: [{ port: 53, protocol: 'UDP', nodePort: 32_000 }] };
   const ports = Object.entries({ http: 80, https: 443, 'http-alt': 8080, 'https-alt': 8443 }).map(
     ([name, port]) => ({ name, port }),
   );
@@ -37,7 +37,7 @@ function urlTable(inContainers: boolean, range: string): string[] {
     services: [
       makeService('inner', { type: 'ClusterIP', ports: [{ port: 80 }] }),
       makeService('web', webSpec, `${range}.1`, '443/TCP=127.0.0.1:50081'),
-      makeService('dns', dns, '', '53/UDP=none'),
+      makeService('dns', dnsSpec, '', '53/UDP=none'),
     ],
     ingresses: [ingress('shop', `${range}.2`), ingress('of-nginx', `${range}.3`)],
     ingressService: makeService('kubelab-ingress', { type: 'LoadBalancer', ports }, `${range}.2`, ingressPorts),

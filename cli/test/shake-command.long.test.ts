@@ -10,12 +10,12 @@ import { shellQuote } from '@kubelab/terminal';
 import t from 'tap';
 import type { Report } from '../src/features/shake/contract.js';
 
-const examples = fileURLToPath(new URL('../../../examples/shake', import.meta.url));
+const examplesFolder = fileURLToPath(new URL('../../../examples/shake', import.meta.url));
 const main = fileURLToPath(new URL('../../../dist/kubelab.mjs', import.meta.url));
 const nodePath = shellQuote(process.execPath);
 const shake = 'kubelab shake --crds crds.yaml --no-controllers --no-scheduler --patience 1s';
 const timeout = 450_000;
-const definition =
+const crdHeader =
   'apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nmetadata: {name: shops.example.com}';
 const schema =
   'served: true, subresources: {status: {}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}';
@@ -25,11 +25,11 @@ const folder = t.testdir({
     crd: {
       'kustomization.yaml': 'patches:\n- path: patches/on.yaml\n#- path: patches/off.yaml\n',
       bases: {
-        'shops.yaml': `${definition}\nspec: {group: example.com, scope: Namespaced, names: {kind: Shop, plural: shops},
+        'shops.yaml': `${crdHeader}\nspec: {group: example.com, scope: Namespaced, names: {kind: Shop, plural: shops},
           versions: [{name: v1, storage: true, ${schema}}, {name: v2, storage: false, ${schema}}]}`,
       },
       patches: {
-        'on.yaml': `${definition}\nspec: {conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1], ${clientConfig}}}}`,
+        'on.yaml': `${crdHeader}\nspec: {conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1], ${clientConfig}}}}`,
       },
     },
     webhook: {
@@ -53,24 +53,24 @@ webhooks: [{name: shops.example.com, sideEffects: None, admissionReviewVersions:
       const response = { uid: request.uid, allowed: true, result: { status: 'Success' }, convertedObjects };
       answer.setHeader('content-type', 'application/json').end(JSON.stringify({ ...review, response }));
     }).listen(Number(process.argv.pop()), '127.0.0.1');
-    await import('${pathToFileURL(examples)}/dist/shop.js');`,
+    await import('${pathToFileURL(examplesFolder)}/dist/shop.js');`,
   clusters: {},
   'fault.yaml': 'steps:\n  - fault: { kind: kill, target: leader }\n',
   'typo.yaml': 'steps:\n  - delete: shoop/books\n',
   // This operator exits if another process has the Lease.
   "it's elected.mjs": `
     if (process.argv.pop() !== '--kubeconfig=' + process.env.KUBECONFIG) process.exit(1);
-    const { Resource } = await import('${pathToFileURL(examples)}/dist/kube.js');
+    const { Resource } = await import('${pathToFileURL(examplesFolder)}/dist/kube.js');
     const leases = new Resource('apis/coordination.k8s.io/v1', 'leases');
     await leases.create({ metadata: { name: 'leader' }, spec: { leaseDurationSeconds: 15 } });
     setInterval(() => leases.patch('leader', { spec: { holderIdentity: String(Date.now()) } }), 300);
-    await import('${pathToFileURL(examples)}/dist/shop.js');`,
+    await import('${pathToFileURL(examplesFolder)}/dist/shop.js');`,
 });
 const quotedPath = (name: string) => shellQuote(join(folder, name));
 
 async function runShell(line: string, interruptAt?: RegExp) {
   const script = `kubelab() { exec ${nodePath} ${shellQuote(main)} "$@"; }; ${line}`;
-  const child = spawn('sh', ['-c', script], { cwd: examples, env: { ...process.env, INIT_CWD: examples } });
+  const child = spawn('sh', ['-c', script], { cwd: examplesFolder, env: { ...process.env, INIT_CWD: examplesFolder } });
   const output = { stdout: '', stderr: '' };
   for (const stream of ['stdout', 'stderr'] as const)
     child[stream].on('data', (bytes) => {

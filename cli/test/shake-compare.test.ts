@@ -12,14 +12,14 @@ import { change, runOf, stages } from './shake-records.js';
  * Compares `actualEntries` against two baseline runs of `scenario`. The `digit` argument differs in each run, and
  * stands in for random values.
  */
-function differences(
+function findDifferences(
   scenario: (digit: number) => Entry[],
   actualEntries = scenario(3),
   { ignore = 'nothing', plan = { kind: 'restart', step: 1 } }: { ignore?: string; plan?: Plan } = {},
 ): string[] {
   const ignores = builtInIgnores.concat(parseIgnore(ignore) ?? []);
   const baseline = new Baseline(stages, [runOf(scenario(1)), runOf(scenario(2))], ignores);
-  return baseline.differences(actualEntries, 2, plan).map(({ text }) => text.replaceAll('configmaps/default/', ''));
+  return baseline.findDifferences(actualEntries, 2, plan).map(({ text }) => text.replaceAll('configmaps/default/', ''));
 }
 
 const uid = (digit: number) => `0000000${digit}-0000-0000-0000-000000000000`;
@@ -31,8 +31,8 @@ t.test('generated and random names, uids, times and random keys do not count as 
     change(1, { name: `job-${digit}f` }, { data: { [`key-${digit}`]: 'x' } }),
     change(1, objectA, { data: { child: `web-abcd${digit}`, uid: uid(digit), at: `2026-01-0${digit}T00:00:00Z` } }),
   ];
-  t.strictSame(differences(scenario), []);
-  t.strictSame(differences(scenario, [...scenario(3), change(2, { name: 'job-77' })]), [
+  t.strictSame(findDifferences(scenario), []);
+  t.strictSame(findDifferences(scenario, [...scenario(3), change(2, { name: 'job-77' })]), [
     'job-* exists 2 times instead of once',
   ]);
 });
@@ -43,7 +43,7 @@ t.test('generated names are distinguished by their owners', async (t) => {
     return { ...entry, target: { ...entry.target, owner: change(1, { name: owner }).target } };
   };
   t.strictSame(
-    differences(() => [childChange('web-1', 'a'), childChange('web-2', 'b')], [childChange('web-3', 'a'), childChange('web-4', 'a')]),
+    findDifferences(() => [childChange('web-1', 'a'), childChange('web-2', 'b')], [childChange('web-3', 'a'), childChange('web-4', 'a')]),
     ['web-* of a exists 2 times instead of once', 'web-* of b is missing'],
   );
 });
@@ -55,7 +55,7 @@ t.test('a reference to the uid of a deleted object with the same name is reporte
     change(2, { ...objectA, uid: uid(digit + 5) }),
     change(2, { name: 'b' }, { owner: uid(referenced) }),
   ];
-  t.strictSame(differences(scenario, scenario(3, 3)), [
+  t.strictSame(findDifferences(scenario, scenario(3, 3)), [
     'b .owner is "<uid of a deleted a>" instead of "<uid of a>"',
   ]);
 });
@@ -66,26 +66,26 @@ t.test('a random value must be present, equal its copies, and not change', async
     change(2, objectA, secret(digit)),
     change(2, { name: 'b' }, copy),
   ];
-  t.strictSame(differences(scenario), []);
-  t.strictSame(differences(scenario, scenario(3, {})), ['b .key is absent']);
-  t.strictSame(differences(scenario, scenario(3, secret(4))), [
+  t.strictSame(findDifferences(scenario), []);
+  t.strictSame(findDifferences(scenario, scenario(3, {})), ['b .key is absent']);
+  t.strictSame(findDifferences(scenario, scenario(3, secret(4))), [
     'b .key differs from a .key; without faults they are equal',
   ]);
   const unchangedScenario = (digit: number) => [change(1, objectA, secret(digit))];
-  t.match(differences(unchangedScenario, [...unchangedScenario(3), change(2, objectA, secret(4), 'MODIFIED')]), [
+  t.match(findDifferences(unchangedScenario, [...unchangedScenario(3), change(2, objectA, secret(4), 'MODIFIED')]), [
     /^a \.key has a new value/,
   ]);
 });
 
 t.test('list order is not a difference, and ignore rules exclude only matching fields', async (t) => {
-  const [readyCondition, full] = [
+  const [readyCondition, fullCondition] = [
     { type: 'Ready', status: 'True' },
     { type: 'Full', status: 'False' },
   ];
-  const scenario = () => [change(1, objectA, { conditions: [readyCondition, full] })];
-  t.strictSame(differences(scenario, [change(1, objectA, { conditions: [full, readyCondition] })]), []);
-  const actualEntries = [change(1, objectA, { conditions: [full, { ...readyCondition, status: 'False' }] })];
-  t.strictSame(differences(scenario, actualEntries), ['a .conditions[Ready].status is "False" instead of "True"']);
+  const scenario = () => [change(1, objectA, { conditions: [readyCondition, fullCondition] })];
+  t.strictSame(findDifferences(scenario, [change(1, objectA, { conditions: [fullCondition, readyCondition] })]), []);
+  const actualEntries = [change(1, objectA, { conditions: [fullCondition, { ...readyCondition, status: 'False' }] })];
+  t.strictSame(findDifferences(scenario, actualEntries), ['a .conditions[Ready].status is "False" instead of "True"']);
   for (const [ignore, count] of Object.entries({
     '*:.conditions': 0,
     'configmaps/a*:.conditions[*].status': 0,
@@ -93,23 +93,23 @@ t.test('list order is not a difference, and ignore rules exclude only matching f
     'configmaps:.cond': 1,
     config: 1,
   }))
-    t.equal(differences(scenario, actualEntries, { ignore }).length, count, ignore);
+    t.equal(findDifferences(scenario, actualEntries, { ignore }).length, count, ignore);
 });
 
 t.test('an operator may skip a state that it missed, and revisit one that a stale list showed', async (t) => {
   const scenario = () => [change(1, objectA), change(2, objectA, {}, 'DELETED')];
   const trigger = { action: 'ADDED', object: 'configmaps/default/a', occurrence: 1 };
-  t.strictSame(differences(scenario, []), ['a was created 0 times instead of once']);
-  t.strictSame(differences(scenario, [], { plan: { kind: 'miss', step: 1, until: 2, trigger } }), []);
+  t.strictSame(findDifferences(scenario, []), ['a was created 0 times instead of once']);
+  t.strictSame(findDifferences(scenario, [], { plan: { kind: 'miss', step: 1, until: 2, trigger } }), []);
   const plan: Plan = { kind: 'stale', step: 2, from: 2, side: 'before', resource: 'shops' };
-  t.strictSame(differences(scenario, [...scenario(), ...scenario()], { plan }), []);
+  t.strictSame(findDifferences(scenario, [...scenario(), ...scenario()], { plan }), []);
   const revisited = [change(1, objectA), change(1, objectA, {}, 'DELETED'), change(2, objectA)];
   t.strictSame(
-    differences(() => [change(2, objectA)], revisited, { plan: { ...plan, step: 1, from: 1 } }),
+    findDifferences(() => [change(2, objectA)], revisited, { plan: { ...plan, step: 1, from: 1 } }),
     [],
   );
   t.strictSame(
-    differences(() => [change(1, objectA)], [...scenario(), change(2, objectA)], { plan }),
+    findDifferences(() => [change(1, objectA)], [...scenario(), change(2, objectA)], { plan }),
     ['a was created 2 times instead of once'],
   );
 });
@@ -125,9 +125,9 @@ t.test('a stale list may roll a Deployment back and forth, but no pod may stay m
   const scenario = () => [revision('2', 'ADDED'), podChange('a-1', 'ADDED')];
   const rolled = [...scenario(), revision('4', 'MODIFIED'), podChange('a-1', 'DELETED'), podChange('a-2', 'ADDED')];
   const plan: Plan = { kind: 'stale', step: 1, from: 1, side: 'before', resource: 'shops' };
-  t.strictSame(differences(scenario, rolled, { plan }), []);
-  t.match(differences(scenario, rolled.slice(0, -1), { plan }), [/^pods.* is missing/]);
-  t.match(differences(scenario, rolled), [/was created 2 times/, /revision is "4"/]);
+  t.strictSame(findDifferences(scenario, rolled, { plan }), []);
+  t.match(findDifferences(scenario, rolled.slice(0, -1), { plan }), [/^pods.* is missing/]);
+  t.match(findDifferences(scenario, rolled), [/was created 2 times/, /revision is "4"/]);
 });
 
 t.test('Events and the Leases of elections do not count as activity', async (t) => {

@@ -83,11 +83,11 @@ for (const [operator, command] of Object.entries(operatorCommands))
         const run = await runInNewCluster(settingsOf(command, 2_000), { baseline });
         baseline = new Baseline(stages, [...baseline.runs, run], builtInIgnores);
       }
-      const derived = derivePlans(baseline).map(planText);
+      const derivedPlans = derivePlans(baseline).map(planText);
       for (const [, , mistake = '', planName = ''] of bugRows.filter((row) => row[1] === operator)) {
         const plan = parsePlan(planName);
         assert(plan !== undefined, planName);
-        t.ok(derived.includes(planName), `${planName} is derived`);
+        t.ok(derivedPlans.includes(planName), `${planName} is derived`);
         const [wrong, correctRun] = await Promise.all([
           runInNewCluster(settingsOf([...command, mistake], 2_000), { baseline, plan }),
           runInNewCluster(settingsOf(command, 20_000), { baseline, plan }),

@@ -7,7 +7,7 @@ import { Server } from 'node:net';
 import { propertiesOf } from '@kubelab/world/helpers';
 
 const system = process.env.SIMULATED_SYSTEM;
-const errorOf = (code: string, syscall: string) => Object.assign(new Error(`${code}: ${syscall}`), { code });
+const makeError = (code: string, syscall: string) => Object.assign(new Error(`${code}: ${syscall}`), { code });
 Object.defineProperty(process, 'platform', { value: system });
 
 // macOS has one loopback address. Windows has named pipes in place of Unix sockets.
@@ -17,30 +17,30 @@ Reflect.set(Server.prototype, 'listen', function (this: Server, ...args: Paramet
   const isRefused = system === 'darwin' ? host !== '127.0.0.1' : path !== undefined;
   if (!isRefused) return listen.apply(this, args);
   process.nextTick(() =>
-    this.emit('error', errorOf(system === 'darwin' ? 'EADDRNOTAVAIL' : 'EACCES', 'listen')),
+    this.emit('error', makeError(system === 'darwin' ? 'EADDRNOTAVAIL' : 'EACCES', 'listen')),
   );
   return this;
 });
 
 // Neither macOS nor Windows has /proc or /sys. Windows also cannot fsync a directory or rename an open file.
 const { open, readFile, rename } = promises;
-const handles = new Map<promises.FileHandle, unknown>();
+const pathsByHandle = new Map<promises.FileHandle, unknown>();
 Reflect.set(promises, 'readFile', async (...args: Parameters<typeof readFile>) => {
-  if (/^\/(proc|sys)\//.test(String(args[0]))) throw errorOf('ENOENT', 'open');
+  if (/^\/(proc|sys)\//.test(String(args[0]))) throw makeError('ENOENT', 'open');
   return readFile(...args);
 });
 if (system === 'win32') {
   Reflect.set(promises, 'open', async (...args: Parameters<typeof open>) => {
     const handle = await open(...args);
-    handles.set(handle, args[0]);
-    if ((await handle.stat()).isDirectory()) handle.sync = () => Promise.reject(errorOf('EPERM', 'fsync'));
+    pathsByHandle.set(handle, args[0]);
+    if ((await handle.stat()).isDirectory()) handle.sync = () => Promise.reject(makeError('EPERM', 'fsync'));
     return handle;
   });
   Reflect.set(promises, 'rename', async (...paths: Parameters<typeof rename>) => {
-    const isOpen = [...handles].some(
+    const isOpen = [...pathsByHandle].some(
       ([{ fd }, path]) => fd !== -1 && paths.some((candidate) => candidate === path),
     );
-    if (isOpen) throw errorOf('EPERM', 'rename');
+    if (isOpen) throw makeError('EPERM', 'rename');
     return rename(...paths);
   });
   // Windows also lacks user ids, signals and the POSIX programs.
@@ -51,7 +51,7 @@ if (system === 'win32') {
     [childProcess, 'execFile'],
   ] as const)
     Reflect.set(owner, name, () => {
-      throw errorOf('ENOSYS', name);
+      throw makeError('ENOSYS', name);
     });
 }
 syncBuiltinESMExports();

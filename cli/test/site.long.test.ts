@@ -15,7 +15,7 @@ t.test(
   { timeout: 300_000 },
   async (t) => {
     // This exercise is faulty on purpose: its "wrong" repair passes the check.
-    const exercise = `title: No Service
+    const faultyExercise = `title: No Service
 symptom: The shop has no Service.
 steps: [{ apply: manifests/web.yaml }]
 check: [{ goal: It answers., expect: service web answers }]
@@ -24,27 +24,27 @@ solution: kubectl -n exercise expose deployment web --port=8080
 wrong: [kubectl -n exercise expose deployment web --port=8080 --type=NodePort]
 explanation: None.`;
     const manifests = { 'web.yaml': readFileSync(join(root, 'examples/exercises/manifests/web.yaml')) };
-    const directory = t.testdir({ own: { 'mine.yaml': exercise, manifests } });
+    const directory = t.testdir({ own: { 'mine.yaml': faultyExercise, manifests } });
     const outputLines: string[] = [];
     const print = (line: unknown) => void outputLines.push(String(line));
     const terminal = { print, write: print, progress: print, colour: false };
     const host = { terminal, root, env: {}, version: '1.0.0', world: createRealWorld({ host: 'teacher' }) };
-    const folder = join(directory, 'public');
+    const siteFolder = join(directory, 'public');
     const options = { exercises: join(directory, 'own'), onlyOwn: true };
-    await t.rejects(writeSite(host, folder, options), /1 of 2 failed/);
+    await t.rejects(writeSite(host, siteFolder, options), /1 of 2 failed/);
     t.match(outputLines, [/^ok .* the solution/, /^FAILED .* wrong repair 1/, /passes the check/]);
-    t.notOk(existsSync(folder));
+    t.notOk(existsSync(siteFolder));
 
-    await writeSite(host, folder, { ...options, play: false });
-    const material = readdirSync(join(folder, 'assets')).find((name) => /^material-.*json$/.test(name)) ?? '';
+    await writeSite(host, siteFolder, { ...options, play: false });
+    const material = readdirSync(join(siteFolder, 'assets')).find((name) => /^material-.*json$/.test(name)) ?? '';
     t.strictSame(
-      [...new Map(JSON.parse(readFileSync(join(folder, 'assets', material), 'utf8'))).keys()],
+      [...new Map(JSON.parse(readFileSync(join(siteFolder, 'assets', material), 'utf8'))).keys()],
       ['own/exercises/mine.yaml', 'own/exercises/manifests/web.yaml'],
     );
-    t.match(readFileSync(join(folder, 'index.html'), 'utf8'), 'kubelab-only-own');
-    await t.rejects(writeSite(host, folder, { onlyOwn: true }), /needs --exercises or --labs/);
+    t.match(readFileSync(join(siteFolder, 'index.html'), 'utf8'), 'kubelab-only-own');
+    await t.rejects(writeSite(host, siteFolder, { onlyOwn: true }), /needs --exercises or --labs/);
 
-    const interactiveExercise = exercise.replace(
+    const interactiveExercise = faultyExercise.replace(
       /^solution:.*\nwrong:.*/m,
       'solution: kubectl -n exercise edit deploy web',
     );

@@ -14,8 +14,8 @@ const host = { world: createRealWorld({ host: 'test' }), root, version: '1.2.3',
 const labApplying = (file: string) => `title: Mine\ngoal: Learn.\nsteps:\n  - apply: ${file}\n`;
 const manifest = 'apiVersion: v1\nkind: Namespace\nmetadata: { name: mine }\n';
 
-function readBuildId(folder: string): string | undefined {
-  return /name="kubelab-tab" content="(\w+)"/.exec(readFileSync(join(folder, 'index.html'), 'utf8'))?.[1];
+function readBuildId(siteFolder: string): string | undefined {
+  return /name="kubelab-tab" content="(\w+)"/.exec(readFileSync(join(siteFolder, 'index.html'), 'utf8'))?.[1];
 }
 
 t.test('custom labs and exercises change the build id, and unused files are not published', async (t) => {
@@ -25,22 +25,22 @@ t.test('custom labs and exercises change the build id, and unused files are not 
       mine: { 'lab.yaml': labApplying('ns.yaml'), 'ns.yaml': manifest, 'grades.yaml': '' },
     },
   });
-  const folder = join(directory, 'new/site');
-  await writeSite(host, folder, {});
-  const firstBuildId = readBuildId(folder);
-  writeFileSync(join(folder, 'CNAME'), '');
-  writeFileSync(join(folder, 'assets/slides.pdf'), '');
-  await writeSite(host, folder, {
+  const siteFolder = join(directory, 'new/site');
+  await writeSite(host, siteFolder, {});
+  const firstBuildId = readBuildId(siteFolder);
+  writeFileSync(join(siteFolder, 'CNAME'), '');
+  writeFileSync(join(siteFolder, 'assets/slides.pdf'), '');
+  await writeSite(host, siteFolder, {
     labs: join(directory, 'labs'),
     exercises: join(root, 'examples/exercises'),
     play: false,
   });
-  t.not(readBuildId(folder), firstBuildId);
-  t.notOk(existsSync(join(folder, `assets/worker-${firstBuildId}.js`)));
-  t.ok(existsSync(join(folder, 'CNAME')));
-  t.ok(existsSync(join(folder, 'assets/slides.pdf')));
-  t.equal(statSync(join(folder, 'index.html')).mode & 0o044, 0o044 & ~process.umask(), 'world-readable');
-  const files = JSON.parse(readFileSync(join(folder, `assets/material-${readBuildId(folder)}.json`), 'utf8'));
+  t.not(readBuildId(siteFolder), firstBuildId);
+  t.notOk(existsSync(join(siteFolder, `assets/worker-${firstBuildId}.js`)));
+  t.ok(existsSync(join(siteFolder, 'CNAME')));
+  t.ok(existsSync(join(siteFolder, 'assets/slides.pdf')));
+  t.equal(statSync(join(siteFolder, 'index.html')).mode & 0o044, 0o044 & ~process.umask(), 'world-readable');
+  const files = JSON.parse(readFileSync(join(siteFolder, `assets/material-${readBuildId(siteFolder)}.json`), 'utf8'));
   const publishedPaths = [...new Map<string, string>(files).keys()];
   t.strictSame(
     publishedPaths.filter((path) => path.includes('/mine/')),

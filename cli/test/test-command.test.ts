@@ -17,7 +17,7 @@ const minimalTestCommand = [
   '5m',
 ];
 
-/** `ended` resolves when no process holds the output open any more, so a leaked process fails the test. */
+/** `closed` resolves when no process holds the output open any more, so a leaked process fails the test. */
 function startCommand(t: Test, [program = '', ...args]: readonly string[], env: object = {}) {
   const directory = t.testdir();
   const child = spawn(program, args, { env: { ...process.env, TMPDIR: directory, ...env } });
@@ -31,25 +31,25 @@ function startCommand(t: Test, [program = '', ...args]: readonly string[], env: 
     while (!pattern.test(output[stream])) await once(child[stream], 'data');
     return pattern.exec(output[stream])?.[0] ?? '';
   };
-  const ended = once(child, 'close').then(([code]) => {
+  const closed = once(child, 'close').then(([code]) => {
     const files = readdirSync(directory).filter((name) => name.startsWith('kubelab-'));
     return { code, files, ...output };
   });
-  return { child, printed, ended };
+  return { child, printed, closed };
 }
 
 t.test('the command gets KUBECONFIG, its arguments and stdio, and temporary files are removed', async (t) => {
   const script =
     'setsid sleep 600 & cat; grep -c server: "$KUBECONFIG"; echo "$@$KUBERNETES_SERVICE_HOST"; exit 7';
-  const { child, ended } = startCommand(t, [...minimalTestCommand, '--', 'sh', '-c', script, 'sh', '--name', '$x *'], {
+  const { child, closed } = startCommand(t, [...minimalTestCommand, '--', 'sh', '-c', script, 'sh', '--name', '$x *'], {
     KUBERNETES_SERVICE_HOST: '127.0.0.1',
   });
   child.stdin.end('input\n');
-  t.strictSame(await ended, { code: 7, files: [], stdout: 'input\n1\n--name $x *\n', stderr: '' });
+  t.strictSame(await closed, { code: 7, files: [], stdout: 'input\n1\n--name $x *\n', stderr: '' });
 });
 
 t.test('SIGTERM is forwarded to the command, and the cluster is removed despite --keep', async (t) => {
-  const { child, printed, ended } = startCommand(t, [
+  const { child, printed, closed } = startCommand(t, [
     ...minimalTestCommand,
     '--keep',
     '--',
@@ -60,7 +60,7 @@ t.test('SIGTERM is forwarded to the command, and the cluster is removed despite 
   await printed('stdout', /runs/);
   child.stdout.destroy(); // Unlike in other kubelab commands, a closed pipe must not turn the exit code into 0.
   child.kill('SIGTERM');
-  t.strictSame(await ended, { code: 143, files: [], stdout: 'runs\n', stderr: '' });
+  t.strictSame(await closed, { code: 143, files: [], stdout: 'runs\n', stderr: '' });
 });
 
 t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', async (t) => {
@@ -70,32 +70,32 @@ t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', asyn
     process.on('SIGTERM', () => process.exit(40 + count)); console.log('runs');`;
   const argv = [...minimalTestCommand, '--', process.execPath, '-e', sigintCounterScript];
   const commandLine = argv.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
-  const { child, printed, ended } = startCommand(t, ['script', '-qec', `exec ${commandLine}`, '/dev/null'], {
+  const { child, printed, closed } = startCommand(t, ['script', '-qec', `exec ${commandLine}`, '/dev/null'], {
     SHELL: '/bin/sh',
   });
   await printed('stdout', /runs/);
   child.stdin.write('\x03');
-  t.equal((await ended).code, 41);
+  t.equal((await closed).code, 41);
 });
 
 t.test('--keep prints a link that signs in to the dashboard', async (t) => {
-  const { child, printed, ended } = startCommand(t, [...minimalTestCommand, '--keep', '--', 'sh', '-c', 'exit 3']);
+  const { child, printed, closed } = startCommand(t, [...minimalTestCommand, '--keep', '--', 'sh', '-c', 'exit 3']);
   const link = new URL(await printed('stderr', /http:\S+(?=\n)/));
   const login = await fetch(link, { redirect: 'manual' });
   const headers = { cookie: login.headers.get('set-cookie')?.split(';')[0] ?? '' };
-  const get = async (path: string) => (await fetch(link.origin + path, { headers })).text();
-  t.match(await get('/'), '<title>kubelab</title>');
-  t.match(await get('/api/v1/namespaces'), 'kube-system');
-  t.match(await get('/dashboard/components'), 'apiserver-0');
+  const fetchText = async (path: string) => (await fetch(link.origin + path, { headers })).text();
+  t.match(await fetchText('/'), '<title>kubelab</title>');
+  t.match(await fetchText('/api/v1/namespaces'), 'kube-system');
+  t.match(await fetchText('/dashboard/components'), 'apiserver-0');
   t.equal((await fetch(`${link.origin}/api/v1/namespaces`)).status, 401);
   child.kill('SIGINT');
-  const { code, files, stdout } = await ended;
+  const { code, files, stdout } = await closed;
   t.strictSame([code, files, stdout], [3, [], '']);
 });
 
 t.test('the error names a wrong flag, and no file is left', async (t) => {
   const { code, files, stderr } = await startCommand(t, [...minimalTestCommand, '--crds', 'missing', '--', 'true'])
-    .ended;
+    .closed;
   t.strictSame([code, files], [2, []]);
   t.match(stderr, /^kubelab: --crds names '.*missing', which cannot be read/);
 });
@@ -106,12 +106,12 @@ t.test('errors name flags, not the options of the library', async (t) => {
     ['--ready-timeout', '1h30m', /^kubelab: --ready-timeout must be from 1s to 10m/],
     ['--controllers', 'typo', /^kubelab: --controllers must be names from deployment, /],
   ] as const)
-    t.match(await startCommand(t, [...minimalTestCommand, flag, value, '--', 'true']).ended, { code: 2, stderr });
+    t.match(await startCommand(t, [...minimalTestCommand, flag, value, '--', 'true']).closed, { code: 2, stderr });
 });
 
 t.test('through the Compose wrapper, `kubelab test` fails and suggests npx', async (t) => {
-  const { ended } = startCommand(t, [...minimalTestCommand, '--', 'true'], { KUBELAB_SHARED_DIRECTORY: '/home/ann' });
-  t.match(await ended, { code: 2, stderr: /Use npx --no kubelab test/ });
+  const { closed } = startCommand(t, [...minimalTestCommand, '--', 'true'], { KUBELAB_SHARED_DIRECTORY: '/home/ann' });
+  t.match(await closed, { code: 2, stderr: /Use npx --no kubelab test/ });
 });
 
 t.test('a program that cannot start has the exit code that a shell gives it', async (t) => {

@@ -100,13 +100,13 @@ t.test('--about selects the requests, keys and watch events of one object', asyn
   const kind = findResourceByName('deploy');
   if (kind === undefined) throw new Error('no deployments');
   const about = objectOfKind(kind, { name: 'web', namespace: 'default' });
-  const deployments = '/apis/apps/v1/namespaces/default/deployments';
+  const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
   const isAbout = (messageKind: string, key: string) => matches(message(messageKind, key), { about });
-  t.ok(isAbout('PUT', `${deployments}/web/status`));
-  t.ok(isAbout(`PATCH ${deployments}/web`, ''));
+  t.ok(isAbout('PUT', `${deploymentsPath}/web/status`));
+  t.ok(isAbout(`PATCH ${deploymentsPath}/web`, ''));
   t.ok(isAbout('store.txn', '/registry/apps/deployments/default/web'));
   t.ok(isAbout('watch deployments MODIFIED', 'Deployment/web'));
-  t.notOk(isAbout('PUT', `${deployments}/web-2`));
+  t.notOk(isAbout('PUT', `${deploymentsPath}/web-2`));
   t.notOk(isAbout('PUT', '/apis/apps/v1/namespaces/other/deployments/web'));
   t.notOk(isAbout('store.txn', '/registry/apps/deployments/default/web-2'));
   t.notOk(isAbout('AppendEntries', 'term 2 idx 7..7'));

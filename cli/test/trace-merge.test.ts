@@ -36,7 +36,7 @@ t.test('a chain of messages is shown once and in order, whichever component has 
     chainArbitrary,
     fc.constantFrom('none', ...componentNames),
     fc.boolean(),
-    (chain, dead, isStored) => {
+    (chain, deadComponent, isStored) => {
       const reportedRecords: [string, MessageRecord][] = [];
       let [senderIndex, timeMs] = [0, 1];
       for (const [key, { hop, delayMs }] of chain.entries()) {
@@ -44,7 +44,7 @@ t.test('a chain of messages is shown once and in order, whichever component has 
         reportedRecords.push([from, makeRecord('send', key, timeMs, from, to)]);
         // If the dead component's records are lost, only timestamps can order the messages to and from it, so
         // advance the time.
-        timeMs += to === dead && !isStored ? 1 : delayMs;
+        timeMs += to === deadComponent && !isStored ? 1 : delayMs;
         reportedRecords.push([to, makeRecord('receive', key, timeMs, from, to)]);
         senderIndex = (senderIndex + hop) % 3;
       }
@@ -52,7 +52,7 @@ t.test('a chain of messages is shown once and in order, whichever component has 
         reportedRecords.filter(([reporter]) => reporter === name).map(([, message]) => message);
       const logs = new Map(
         componentNames
-          .filter((name) => name !== dead)
+          .filter((name) => name !== deadComponent)
           .map((name) => [name, { records: recordsOf(name), sinceMs: 0, hasDropped: false }]),
       );
       return (

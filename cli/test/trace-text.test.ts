@@ -4,7 +4,7 @@ import { formatObjectHistory } from '../src/actions/trace/history-lines.js';
 import { revisionCauseLines } from '../src/actions/trace/trace-object.js';
 import { formatSpanTree } from '../src/actions/trace/trace-spans.js';
 import { formatCausalPath } from '../src/actions/trace/way-lines.js';
-import { historyOf } from '../src/features/trace/object-history.js';
+import { describeRevisions } from '../src/features/trace/object-history.js';
 import type { StoredState } from '../src/features/trace/object-states.js';
 import { SeenMessageKinds } from '../src/features/trace/passing-messages.js';
 import { causalPathTo, lastEffect } from '../src/features/trace/trace-way.js';
@@ -61,8 +61,8 @@ t.test('the causal path lists each step, marks slow steps, and sums the time per
   const effect = lastEffect(spans);
   t.equal(effect?.name, 'store txn');
   if (effect === undefined) return;
-  const event = span([10, 4], ['apiserver-0', 'POST events'], [300, 455], requestAttributes);
-  t.strictSame(formatCausalPath(terminal, 'How it came', causalPathTo([...spans, event], effect)), [
+  const eventSpan = span([10, 4], ['apiserver-0', 'POST events'], [300, 455], requestAttributes);
+  t.strictSame(formatCausalPath(terminal, 'How it came', causalPathTo([...spans, eventSpan], effect)), [
     'How it came: 490 ms in 7 steps',
     '',
     '      0.0     10.0 ms              apiserver-0  PATCH pods',
@@ -115,25 +115,25 @@ t.test('the span tree starts at the request, shows Raft details once, and labels
 
 t.test("an object's history shows the time, author, change and cause of each revision", async (t) => {
   const traceparentOf = (id: number) => `00-${traceId}-${id.toString(16).padStart(16, '0')}-01`;
-  const entry = (manager: string) => ({ manager, operation: 'Apply' as const, time: '2026-01-01T00:00:00Z' });
+  const makeFieldsEntry = (manager: string) => ({ manager, operation: 'Apply' as const, time: '2026-01-01T00:00:00Z' });
   const states: StoredState[] = [
     {
       revision: 7,
       version: 1,
       trace: traceparentOf(2),
-      object: { metadata: { name: 'web', managedFields: [entry('kubectl')] } },
+      object: { metadata: { name: 'web', managedFields: [makeFieldsEntry('kubectl')] } },
     },
     {
       revision: 9,
       version: 2,
       trace: traceparentOf(8),
       object: {
-        metadata: { name: 'web', managedFields: [entry('kubectl'), entry('kubelet')] },
+        metadata: { name: 'web', managedFields: [makeFieldsEntry('kubectl'), makeFieldsEntry('kubelet')] },
         status: { phase: 'Running' },
       },
     },
   ];
-  t.strictSame(formatObjectHistory(terminal, historyOf(states, spans, false), 0), [
+  t.strictSame(formatObjectHistory(terminal, describeRevisions(states, spans, false), 0), [
     '2026-01-01',
     '      7  00:00:00.010  kubectl  created',
     '                       apiserver-0: PATCH pods by kubernetes-admin',

@@ -24,7 +24,7 @@ import { addTuningOptions } from '../src/flags/tuning-options.js';
 
 const baseCluster = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: '/data' };
 
-function flagsOf(...args: string[]): TuningFlags {
+function parseFlags(...args: string[]): TuningFlags {
   const command = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
   addTuningOptions(command);
   return command.parse(args, { from: 'user' }).opts();
@@ -38,17 +38,17 @@ const argsOf = (cluster: ClusterOptions, componentName: string) =>
 t.test('the options reach the components, and later starts keep the values of omitted options', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
-  const flags = flagsOf('--history-mib', '64', '--history-hours', '8', '--elect-on-disconnect', 'false');
+  const flags = parseFlags('--history-mib', '64', '--history-hours', '8', '--elect-on-disconnect', 'false');
   const stored = world.disk
     .makeDirectory('/data')
     .then(() => writeCluster(world, { ...baseCluster, ...chooseTuning(flags, undefined) }))
     .then(() => readCluster(world, '/data'));
   await simulation.run({ untilMs: 10_000 });
-  const later = chooseTuning(flagsOf('--history-hours', '9'), await stored);
+  const later = chooseTuning(parseFlags('--history-hours', '9'), await stored);
   t.match(argsOf({ ...baseCluster, ...later }, 'history-0'), '--max-size 64 --max-age 9');
   t.match(argsOf({ ...baseCluster, ...later }, 'etcd-raft-2'), '--elect-on-disconnect false');
   t.strictSame(
-    chooseTuning(flagsOf(...tuningArguments(later)), undefined),
+    chooseTuning(parseFlags(...tuningArguments(later)), undefined),
     later,
     'up --detach forwards the options unchanged',
   );
@@ -57,27 +57,27 @@ t.test('the options reach the components, and later starts keep the values of om
 t.test('strict mode reaches the components, is remembered, and can be turned off', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
-  const initialCluster = { ...baseCluster, ...chooseTuning(flagsOf('--strict', '--endpoint-delay', '2s'), undefined) };
+  const initialCluster = { ...baseCluster, ...chooseTuning(parseFlags('--strict', '--endpoint-delay', '2s'), undefined) };
   const stored = world.disk
     .makeDirectory('/data')
     .then(() => writeCluster(world, initialCluster))
     .then(() => readCluster(world, '/data'));
   await simulation.run({ untilMs: 10_000 });
-  const cluster = { ...baseCluster, ...chooseTuning(flagsOf(), await stored) };
+  const cluster = { ...baseCluster, ...chooseTuning(parseFlags(), await stored) };
   for (const name of ['etcd-raft-0', 'apiserver-1', 'controller-manager-0', 'scheduler-0', 'node-1', 'dns-0'])
     t.match(argsOf(cluster, name), '--strict true', name);
   for (const name of ['kube-proxy-1', 'cloud-controller-manager-0'])
     t.match(argsOf(cluster, name), '--strict true --endpoint-delay 2s', name);
-  const lenient = { ...baseCluster, ...chooseTuning(flagsOf('--strict=false'), cluster) };
+  const lenient = { ...baseCluster, ...chooseTuning(parseFlags('--strict=false'), cluster) };
   t.notMatch(argsOf(lenient, 'node-1'), /--strict true|--timings/);
-  t.throws(() => chooseTuning(flagsOf('--timings=kubelab'), cluster), /--strict=false/);
+  t.throws(() => chooseTuning(parseFlags('--timings=kubelab'), cluster), /--strict=false/);
   t.throws(() => requireUsableVariables({ KUBELAB_STRICT: 'true', KUBELAB_TIMINGS: 'kubelab' }), /unset/);
   t.throws(() => requireUsableVariables({ KUBELAB_STRICT: '1' }), /true or false/);
-  t.throws(() => flagsOf('--endpoint-delay=2m'), /at most 60s/);
+  t.throws(() => parseFlags('--endpoint-delay=2m'), /at most 60s/);
 });
 
 t.test('without the options, the components keep their defaults', async (t) => {
-  const cluster = { ...baseCluster, ...chooseTuning(flagsOf(), undefined) };
+  const cluster = { ...baseCluster, ...chooseTuning(parseFlags(), undefined) };
   t.notMatch(argsOf(cluster, 'history-0'), /--max-/);
   t.notMatch(argsOf(cluster, 'etcd-raft-0'), /--elect-on-disconnect/);
   t.strictSame(tuningArguments(cluster), []);
@@ -85,9 +85,9 @@ t.test('without the options, the components keep their defaults', async (t) => {
 
 t.test('an invalid value is refused with the name of its option or variable', async (t) => {
   for (const value of ['15', '1G', '-1', '64.5', '', '1048577'])
-    t.throws(() => flagsOf(`--history-mib=${value}`), /--history-mib.* from 16 to 1048576/, value);
-  t.throws(() => flagsOf('--history-hours', '0'), /--history-hours.* from 1 to 87600/);
-  t.throws(() => flagsOf('--elect-on-disconnect', 'no'), /--elect-on-disconnect.* true or false/);
+    t.throws(() => parseFlags(`--history-mib=${value}`), /--history-mib.* from 16 to 1048576/, value);
+  t.throws(() => parseFlags('--history-hours', '0'), /--history-hours.* from 1 to 87600/);
+  t.throws(() => parseFlags('--elect-on-disconnect', 'no'), /--elect-on-disconnect.* true or false/);
   t.throws(() => requireUsableVariables({ KUBELAB_HISTORY_HOURS: '8h' }), {
     message: "invalid KUBELAB_HISTORY_HOURS '8h': expected a whole number from 1 to 87600.",
     exitCode: 2,
@@ -107,7 +107,7 @@ t.test('docker compose and Swarm have a variable for each tuning option', async 
 t.test('timings and an audit policy reach the components', async (t) => {
   const cluster = {
     ...baseCluster,
-    ...chooseTuning(flagsOf('--timings=kubernetes'), undefined),
+    ...chooseTuning(parseFlags('--timings=kubernetes'), undefined),
     auditPolicyFile: '/p.yaml',
   };
   for (const name of ['etcd-raft-0', 'apiserver-1', 'controller-manager-0', 'scheduler-0', 'node-1', 'dns-0'])
@@ -117,7 +117,7 @@ t.test('timings and an audit policy reach the components', async (t) => {
     '--audit-policy-file /p.yaml --audit-log-path /data/apiserver-1/audit.log',
   );
   t.notMatch(argsOf(baseCluster, 'apiserver-1'), '--audit');
-  t.throws(() => flagsOf('--timings=slow'), /kubelab or kubernetes/);
+  t.throws(() => parseFlags('--timings=slow'), /kubelab or kubernetes/);
   await t.rejects(
     requireUsableAuditVariable({ KUBELAB_AUDIT_POLICY: 'p.yaml' }),
     /KUBELAB_AUDIT_POLICY, line 1: the Policy must be a map/,

@@ -106,14 +106,14 @@ t.test('the wrapper runs the Docker steps that a command writes, and then `kubel
   const { home, run, recorded } = mockMachine(t, []);
   mkdirSync(join(home, '.compose'));
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
-  const docker = `#!/bin/sh
+  const dockerScript = `#!/bin/sh
 [ "$*" != 'compose version' ] || exit 0
 echo "$COMPOSE_FILE|$*" >>"$record"
 case $* in
   *' add node') for word; do case $word in KUBELAB_STEPS=*) printf "$plan" >"\${word#*=}" ;; esac; done ;;
   'compose fails') exit 7 ;;
 esac`;
-  writeFileSync(join(home, 'bin/docker'), docker, { mode: 0o755 });
+  writeFileSync(join(home, 'bin/docker'), dockerScript, { mode: 0o755 });
   const addNode = (plan: string) => run(join(home, 'bin'), ['../kubelab', 'add', 'node'], { plan });
   t.match(addNode('files a.yml:my b.yml\ncompose up node-3\nvolume rm x\nresume add.node-3\n'), { status: 0 });
   t.match(recorded(), [
@@ -130,7 +130,7 @@ esac`;
 t.test("during a scenario, the wrapper runs only the known tools, in the user's directory", async (t) => {
   const { home, run } = mockMachine(t, []);
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
-  const docker = `#!/bin/sh
+  const dockerScript = `#!/bin/sh
 for word; do case $word in *:/tools) cd "\${word%:*}" ;; esac; done
 [ "$2" = run ] || exit 0
 for tool in kustomize env; do
@@ -138,7 +138,7 @@ for tool in kustomize env; do
   until [ -f code ]; do sleep 0.05; done
   cat stdout code
 done`;
-  writeFileSync(join(home, 'bin/docker'), docker, { mode: 0o755 });
+  writeFileSync(join(home, 'bin/docker'), dockerScript, { mode: 0o755 });
   writeFileSync(join(home, 'bin/kubectl'), '#!/bin/sh\necho "$PWD|$3"; exit 4', { mode: 0o755 });
   t.equal(run(join(home, 'bin'), ['../kubelab', 'scenario', 'run']).stdout, `${home}/bin|a $(b) *\n4\n127\n`);
   for (const name of ['kubelab', 'kubelab.cmd']) {
@@ -158,7 +158,7 @@ done`;
 function withIdleContainer(t: Test) {
   const { home, run, recorded } = mockMachine(t, []);
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
-  const docker = `#!/bin/sh
+  const dockerScript = `#!/bin/sh
 [ "$*" != 'compose version' ] || exit 0
 case $* in
   'container inspect'*) echo "$state" ;;
@@ -168,7 +168,7 @@ case $* in
   *' kubectl wait') echo started; exec cat ;;
   *) echo "$*" >>"$record"; cat; exit 3 ;;
 esac`;
-  writeFileSync(join(home, 'bin/docker'), docker, { mode: 0o755 });
+  writeFileSync(join(home, 'bin/docker'), dockerScript, { mode: 0o755 });
   const env = { PATH: join(home, 'bin'), record: join(home, 'record'), state: `running 1 ${home}` };
   const kubelab = (args: readonly string[], extraEnv = {}) => {
     writeFileSync(env.record, '');

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import type { Scenario } from './contract.js';
 import { startKubelab, startKubernetes } from './plane/control-planes.js';
 import { Side } from './side.js';
-import { type Difference, defectOf, differences, type Transcript } from './transcript/differences.js';
+import { type Difference, findFailure, findDifferences, type Transcript } from './transcript/differences.js';
 
 const savedFolder = fileURLToPath(new URL('../../../node_modules/.cache/compare', import.meta.url));
 /**
@@ -65,9 +65,9 @@ export class Comparison {
       reference?.run(scenario) ?? readTranscript(cacheFile),
       candidate.run(scenario),
     ]);
-    const foundDifferences = differences(expected, actual);
+    const foundDifferences = findDifferences(expected, actual);
     const isNondeterministic = self && foundDifferences.length > 0;
-    if (!isSaved && !isNondeterministic && defectOf(expected) === undefined) {
+    if (!isSaved && !isNondeterministic && findFailure(expected) === undefined) {
       mkdirSync(savedFolder, { recursive: true });
       writeFileSync(cacheFile, JSON.stringify(expected));
     }

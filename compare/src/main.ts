@@ -10,7 +10,7 @@ import { formatOutcome, type Verdict, verdictOf, verdicts } from './report.js';
 import { gateScenarios } from './scenarios/gates/index.js';
 import { scenariosByArea } from './scenarios/index.js';
 
-const help = `Runs the same scenarios on Kubernetes' control plane and on kubelab's, and prints the differences.
+const helpText = `Runs the same scenarios on Kubernetes' control plane and on kubelab's, and prints the differences.
 
 Usage: npm run compare -- [flags] [WORD...]
        npm run compare -- failover --help
@@ -76,7 +76,7 @@ function chooseSubjects(selectors: readonly string[]): readonly Subject[] {
 }
 
 /** Prints the version of Kubernetes, and returns the path of its kubectl. */
-async function findPrograms(folder: string | undefined): Promise<string> {
+async function checkBinariesAndFindKubectl(folder: string | undefined): Promise<string> {
   if (folder !== undefined) process.env.KUBERNETES_SERVERS = resolve(process.env.INIT_CWD ?? '', folder);
   for (const name of ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const) {
     const path = await kubernetesProgram(name);
@@ -99,7 +99,7 @@ async function main(): Promise<number> {
   if (process.argv[2] === 'failover') return compareFailover(process.argv.slice(3), print);
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   if (values.help) {
-    print(help);
+    print(helpText);
     return 0;
   }
   const { self, out } = values;
@@ -109,7 +109,7 @@ async function main(): Promise<number> {
   const sequences = values.random === undefined ? 0 : parseCount('random', values.random, 10_000);
   const scenarios = sequences > 0 ? [] : chooseScenarios(positionals, values);
   const searched = sequences > 0 ? chooseSubjects(positionals) : [];
-  const kubectl = await findPrograms(values.kubernetes);
+  const kubectl = await checkBinariesAndFindKubectl(values.kubernetes);
   const comparison = new Comparison({ kubectl, self, reuse: values.reuse, gates: values.gates });
   for (const signal of ['SIGINT', 'SIGTERM'])
     process.once(signal, () => comparison.close().then(() => process.exit(130)));

@@ -1,7 +1,7 @@
 // Formats the result of running one scenario on Kubernetes and on kubelab.
 
 import type { Outcome } from './comparison.js';
-import { type Difference, defectOf } from './transcript/differences.js';
+import { type Difference, findFailure } from './transcript/differences.js';
 
 const valueLengthMax = 400;
 
@@ -13,7 +13,7 @@ export const verdicts = ['equal', 'known', 'differs', 'broken'] as const;
 export type Verdict = (typeof verdicts)[number];
 
 export function verdictOf({ scenario, expected, differences }: Outcome, self: boolean): Verdict {
-  if (defectOf(expected) !== undefined) return 'broken';
+  if (findFailure(expected) !== undefined) return 'broken';
   if (differences.length === 0) return 'equal';
   return scenario.divergence === undefined || self ? 'differs' : 'known';
 }
@@ -25,10 +25,10 @@ export function formatOutcome(outcome: Outcome, { self, show }: { self: boolean;
   const recordCountText = `${labels === 0 ? '' : `${labels} of `}${Object.keys(expected).length} records`;
   const headline = `${verdict.padEnd(8)}${scenario.name} (${recordCountText}, ${(tookMs / 1000).toFixed(1)} s)`;
   if (verdict === 'known') return [`${headline}: ${scenario.divergence}`];
-  if (verdict === 'broken') return [headline, `  on Kubernetes, ${defectOf(expected)}`];
-  const distinct = withoutRepetitions(differences);
-  const differenceLines = distinct.slice(0, show).flatMap((difference) => {
-    const [reference, candidate] = excerpts(difference);
+  if (verdict === 'broken') return [headline, `  on Kubernetes, ${findFailure(expected)}`];
+  const distinctDifferences = withoutRepetitions(differences);
+  const differenceLines = distinctDifferences.slice(0, show).flatMap((difference) => {
+    const [reference, candidate] = excerptValues(difference);
     return [
       `  ${difference.path.slice(0, 2).join(' > ')} ${difference.path.slice(2).join('.')}`,
       `      Kubernetes: ${reference}`,
@@ -38,7 +38,7 @@ export function formatOutcome(outcome: Outcome, { self, show }: { self: boolean;
   return [
     headline,
     ...differenceLines,
-    ...(distinct.length > show ? [`  and ${distinct.length - show} more (--show N)`] : []),
+    ...(distinctDifferences.length > show ? [`  and ${distinctDifferences.length - show} more (--show N)`] : []),
   ];
 }
 
@@ -53,7 +53,7 @@ function withoutRepetitions(differences: readonly Difference[]): Difference[] {
 }
 
 /** Shortens both values to the part around their first difference. */
-function excerpts({ expected, actual }: Difference): string[] {
+function excerptValues({ expected, actual }: Difference): string[] {
   const [expectedText, actualText] = [textOf(expected), textOf(actual)];
   let commonLength = 0;
   while (commonLength < expectedText.length && expectedText[commonLength] === actualText[commonLength]) commonLength += 1;

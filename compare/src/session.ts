@@ -149,9 +149,9 @@ export class RecordingSession implements Session {
   }
 
   async until(label: string, condition: () => Promise<unknown>, limitMs = 30_000): Promise<void> {
-    const endMs = performance.now() + limitMs;
+    const deadlineMs = performance.now() + limitMs;
     while (!(await condition())) {
-      if (performance.now() > endMs) return this.record(`until ${label}`, timedOut);
+      if (performance.now() > deadlineMs) return this.record(`until ${label}`, timedOut);
       await sleep(roundMs);
     }
     this.record(`until ${label}`, true);

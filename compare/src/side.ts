@@ -77,12 +77,12 @@ export class Side {
       namespace,
       owns,
     });
-    const fail = (error: unknown) => session.record(failureLabel, String(error));
-    await scenario.run(session).catch(fail);
-    await session.recordFinalState().catch(fail);
+    const recordFailure = (error: unknown) => session.record(failureLabel, String(error));
+    await scenario.run(session).catch(recordFailure);
+    await session.recordFinalState().catch(recordFailure);
     await stopAllocating?.();
-    if (this.#kubelet.failures.has(namespace)) fail(this.#kubelet.failures.get(namespace));
-    await this.#purge((object) => owns(object) && !needsNoPurge(object)).catch(fail);
+    if (this.#kubelet.failures.has(namespace)) recordFailure(this.#kubelet.failures.get(namespace));
+    await this.#purge((object) => owns(object) && !needsNoPurge(object)).catch(recordFailure);
     return session.finish();
   }
 

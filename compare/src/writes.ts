@@ -2,7 +2,7 @@ import { isKubeObject, type KubeObject } from '@kubelab/api';
 import { pathOf } from '@kubelab/e2e/connection';
 import type { ApiResult, Request } from './contract.js';
 import type { Api } from './plane/api.js';
-import { differences } from './transcript/differences.js';
+import { findDifferences } from './transcript/differences.js';
 
 /**
  * These kinds are not tracked, because controllers change them unpredictably. Only snapshots compare them.
@@ -71,7 +71,7 @@ function isStored(body: unknown): body is KubeObject {
 /** Ignores metadata and status, which controllers also write. Snapshots compare those fields. */
 function findChangedFields(oldObject: KubeObject, newObject: KubeObject): object {
   const omitMetadataAndStatus = ({ metadata: _metadata, status: _status, ...rest }: KubeObject) => rest;
-  return differences(omitMetadataAndStatus(oldObject), omitMetadataAndStatus(newObject))
+  return findDifferences(omitMetadataAndStatus(oldObject), omitMetadataAndStatus(newObject))
     .map(({ path, actual }) => ({ path: path.join('.'), [path.at(-1) ?? '']: actual ?? null }))
     .sort((a, b) => String(a.path).localeCompare(String(b.path)));
 }

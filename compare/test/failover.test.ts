@@ -7,12 +7,12 @@ import { compareRuns } from '../src/failover/table.js';
 
 /**
  * Builds a run whose client sends ten requests per second. The fault lasts from 10 s to 45 s, and its first
- * `errors` requests fail.
+ * `errorCount` requests fail.
  */
-function runOf(side: SideName, fault: FaultName, errors: number, overrides: Partial<Row> = {}): Run {
+function runOf(side: SideName, fault: FaultName, errorCount: number, overrides: Partial<Row> = {}): Run {
   const logLines = Array.from({ length: 800 }, (_, index) => {
     // Requests after `endMs` (index 700) also fail. They belong to the next fault and must not be counted.
-    const fails = (index >= 100 && index < 100 + errors) || index > 700;
+    const fails = (index >= 100 && index < 100 + errorCount) || index > 700;
     return `${new Date(index * 100).toISOString()} kubelab ${fails ? 'fail' : 'ok'}`;
   });
   const rounds = [{ fromMs: 10_000, toMs: 45_000 }];
@@ -23,17 +23,17 @@ function runOf(side: SideName, fault: FaultName, errors: number, overrides: Part
 const rowOf = (...runs: Run[]) => compareRuns(runs).lines[2];
 
 await t.test("the error count may be outside Kubernetes' range by 25% or by three requests", async (t) => {
-  const differs = (reference: number[], errors: number) =>
+  const differs = (reference: number[], errorCount: number) =>
     compareRuns([
       ...reference.map((count) => runOf('kubernetes', 'crash', count)),
-      runOf('kubelab', 'crash', errors),
+      runOf('kubelab', 'crash', errorCount),
     ]).differs;
   t.strictSame(
-    [29, 30, 100, 101].map((errors) => differs([40, 80], errors)),
+    [29, 30, 100, 101].map((errorCount) => differs([40, 80], errorCount)),
     [true, false, false, true],
   );
   t.strictSame(
-    [0, 1, 7, 8].map((errors) => differs([4], errors)),
+    [0, 1, 7, 8].map((errorCount) => differs([4], errorCount)),
     [true, false, false, true],
   );
 });

@@ -2,14 +2,14 @@ import t from 'tap';
 import type { Scenario, Session } from '../src/contract.js';
 import { searchSeed, subjects } from '../src/random/search.js';
 import { verdictOf } from '../src/report.js';
-import { differences, failureLabel, type Transcript, timedOut } from '../src/transcript/differences.js';
+import { findDifferences, failureLabel, type Transcript, timedOut } from '../src/transcript/differences.js';
 import { Mask } from '../src/transcript/mask.js';
 import { snapshotOf } from '../src/transcript/snapshot.js';
 
 const idle: Scenario = { name: 'idle', run: async () => undefined };
 
 function outcomeOf(scenario: Scenario, expected: Transcript, actual: Transcript) {
-  return { scenario, expected, actual, differences: differences(expected, actual), tookMs: 0 };
+  return { scenario, expected, actual, differences: findDifferences(expected, actual), tookMs: 0 };
 }
 
 /** Returns the masked snapshot of one ReplicaSet per hash, and of pods with the given names. */
@@ -37,7 +37,7 @@ t.test(
   async (t) => {
     const expected = rollout(['5d8f7c9b4', '66b6c48dd5'], ['web-66b6c48dd5-x7k2p']);
     const hashes = ['kkkhwkttpp', 'cfhkmprtw'];
-    const differingPaths = (actual: Transcript) => differences(expected, actual).map(({ path }) => path.join(' '));
+    const differingPaths = (actual: Transcript) => findDifferences(expected, actual).map(({ path }) => path.join(' '));
     t.strictSame(differingPaths(rollout(hashes, ['web-cfhkmprtw-bq9zd'])), []);
     t.strictSame(differingPaths(rollout(hashes, ['web-kkkhwkttpp-bq9zd'])), [
       'Pod/web-<hash 2>-*****',
@@ -55,18 +55,18 @@ t.test(
 t.test('ages are masked, but quantities, fixed times and the order of conditions are kept', async (t) => {
   const mask = new Mask();
   t.strictSame(mask.output('NAME   CPU   AGE\nweb    5m    5m'), ['NAME  CPU  AGE', 'web  5m  <age>']);
-  const fixed = { since: '2020-01-01T00:00:00Z', conditions: [{ type: 'b' }, { type: 'a' }] };
-  t.strictSame(mask.maskValue(fixed), fixed);
+  const stableValue = { since: '2020-01-01T00:00:00Z', conditions: [{ type: 'b' }, { type: 'a' }] };
+  t.strictSame(mask.maskValue(stableValue), stableValue);
 });
 
 t.test(
   'the rows of a described LimitRange may come in any order, but their amounts are compared',
   async (t) => {
-    const described = (...rows: string[]) => new Mask().output(rows.join('\n'));
+    const maskRows = (...rows: string[]) => new Mask().output(rows.join('\n'));
     const cpuRow = 'Container   cpu       -    2    2      2    2';
     const memoryRow = 'Container   memory    1Mi  -    1Mi    -    -';
-    t.strictSame(described(memoryRow, cpuRow), described(cpuRow, memoryRow));
-    t.strictNotSame(described(memoryRow, cpuRow), described(cpuRow.replace('2', '3'), memoryRow));
+    t.strictSame(maskRows(memoryRow, cpuRow), maskRows(cpuRow, memoryRow));
+    t.strictNotSame(maskRows(memoryRow, cpuRow), maskRows(cpuRow.replace('2', '3'), memoryRow));
   },
 );
 
@@ -80,13 +80,13 @@ t.test('a random sequence is shrunk to the steps that reproduce the difference',
   const runFakeComparison = async (scenario: Scenario) => {
     const expected: Record<string, boolean> = {};
     const actual: Record<string, boolean> = {};
-    let [exists, differs] = [false, false];
+    let [serviceExists, differs] = [false, false];
     const session: Partial<Session> = {
       create: async (object) => {
-        exists ||= JSON.stringify(object).includes('"Service"');
+        serviceExists ||= JSON.stringify(object).includes('"Service"');
       },
       patch: async (target) => {
-        differs ||= exists && target.startsWith('services/');
+        differs ||= serviceExists && target.startsWith('services/');
       },
       delete: async () => undefined,
       list: async () => [],

@@ -54,7 +54,7 @@ export function crdManifest(
  * Creates a CRD and waits until its first version is served. Afterwards, the methods of `lab` accept the new
  * plural.
  */
-export async function define(
+export async function installCrd(
   lab: Lab,
   versions: readonly Version[],
   { plural = 'labs', ...spec }: { readonly plural?: string; readonly [field: string]: unknown } = {},

@@ -9,7 +9,7 @@ import type { Lab } from './lab.js';
  * Returns flags that select the check's namespace and a separate discovery cache. The cache is removed when
  * the check finishes.
  */
-function flagsFor(lab: Lab): string[] {
+function prepareFlags(lab: Lab): string[] {
   const cacheFolder = join(tmpdir(), lab.id);
   lab.later(() => rm(cacheFolder, { recursive: true, force: true }));
   return ['--cache-dir', cacheFolder, '--namespace', lab.id];
@@ -18,14 +18,14 @@ function flagsFor(lab: Lab): string[] {
 /** Starts kubectl, and kills it when the check finishes. */
 export function startKubectl(lab: Lab, args: readonly string[]) {
   const env = { ...process.env, KUBECONFIG: lab.connection.kubeconfig };
-  const child = spawn('kubectl', [...flagsFor(lab), ...args], { env });
+  const child = spawn('kubectl', [...prepareFlags(lab), ...args], { env });
   lab.later(async () => child.kill());
   return child;
 }
 
 /** Runs kubectl for up to a minute. A manifest can be given as an object or as text (`-f -`). */
 export function kubectl(lab: Lab, args: readonly string[], input: object | string = ''): Promise<Result> {
-  return run('kubectl', [...flagsFor(lab), ...args], {
+  return run('kubectl', [...prepareFlags(lab), ...args], {
     env: { KUBECONFIG: lab.connection.kubeconfig },
     input: typeof input === 'string' ? input : JSON.stringify(input),
   });

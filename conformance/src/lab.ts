@@ -8,7 +8,7 @@ import {
   Refusal,
   type Resource,
 } from '@kubelab/e2e/connection';
-import { difference, expect, formatValue } from './match.js';
+import { findMismatch, expect, formatValue } from './match.js';
 import { resourceOf } from './resources.js';
 import type { ApiObject, Manifest, ThingList } from './thing.js';
 import { Watch } from './watch.js';
@@ -176,7 +176,7 @@ export class Lab {
     await this.wait(
       async () => {
         latestObject = await this.read(plural, name, target);
-        return difference(latestObject, pattern);
+        return findMismatch(latestObject, pattern);
       },
       `${plural} ${name}`,
       limitMs,
@@ -195,7 +195,7 @@ export class Lab {
     await this.wait(
       async () => {
         items = (await this.list(plural, { labelSelector })).items;
-        const mismatch = difference(items, pattern);
+        const mismatch = findMismatch(items, pattern);
         return mismatch === undefined
           ? undefined
           : `${items.length} there (${items.map(({ metadata }) => metadata.name).join(', ')}): ${mismatch.slice(0, 200)}`;
@@ -207,7 +207,7 @@ export class Lab {
   }
 
   /** Waits until reading the object returns 404. */
-  async gone(
+  async untilGone(
     plural: string,
     name = this.id,
     limitMs = waitLimitMs,
@@ -229,14 +229,14 @@ export class Lab {
     description: string,
     limitMs = waitLimitMs,
   ): Promise<void> {
-    const endMs = performance.now() + limitMs;
+    const deadlineMs = performance.now() + limitMs;
     for (let pauseMs = pollMsMin; ; pauseMs = Math.min(pauseMs * 1.5, pollMsMax)) {
       const problem = await findProblem().catch((error: unknown) => {
         if (error instanceof Refusal) return error.message;
         throw error;
       });
       if (problem === undefined) return;
-      if (performance.now() > endMs)
+      if (performance.now() > deadlineMs)
         throw new Error(`${description} after ${Math.round(limitMs / 1000)} s: ${problem}`);
       await sleep(pauseMs);
     }
@@ -255,7 +255,7 @@ export class Lab {
       if (response instanceof Error) throw response;
       throw new Error(`accepted, not refused like ${messagePattern}: ${formatValue(response)}`);
     }
-    const problem = difference(response, { code, message: messagePattern });
+    const problem = findMismatch(response, { code, message: messagePattern });
     if (problem !== undefined) throw new Error(`refused with ${response.code}: ${problem}`);
     return response;
   }

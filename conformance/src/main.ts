@@ -26,7 +26,7 @@ import { runBehaviours } from './run.js';
 const root = resolve(fileURLToPath(import.meta.url), '../../../..');
 const recordPath = join(root, 'conformance/record.json');
 const areas = [...new Set(behaviours.map(({ area }) => area))];
-const help = `Runs kubelab's own checks, which are modelled on Kubernetes' conformance suite. This is not the official suite.
+const helpText = `Runs kubelab's own checks, which are modelled on Kubernetes' conformance suite. This is not the official suite.
 
 Usage: npm run conformance -- [flags] [WORD...]
 
@@ -84,7 +84,7 @@ const titleFilters = positionals.map((word) => word.toLowerCase());
 const jobs = Number(values.jobs);
 const json = values.output === 'json';
 if (values.help) {
-  print(help);
+  print(helpText);
   process.exit(0);
 }
 if (!Number.isInteger(jobs) || jobs < 1 || jobs > 64)
@@ -104,7 +104,7 @@ const kubeconfig = values.kubeconfig ?? process.env.KUBECONFIG;
 const startsClusters = kubeconfig === undefined || kubeconfig === '';
 if (values.kubernetes) process.exitCode = await withKubernetes(checkKubernetes);
 else
-  process.exitCode = finish(
+  process.exitCode = reportResult(
     startsClusters ? await runOnTemporaryClusters() : await runChecks(kubeconfig, selectedChecks),
   );
 
@@ -187,7 +187,7 @@ async function checkKubernetes(kubeconfigPath: string): Promise<number> {
 }
 
 /** Prints the result, writes the record, and returns the exit code. */
-function finish({ version, outcomes }: Result): number {
+function reportResult({ version, outcomes }: Result): number {
   const previousOutcomes = recordedOutcomes();
   const worse = regressions(previousOutcomes, outcomes);
   const shouldWrite = titleFilters.length === 0 && (worse.length === 0 || values.accept);

@@ -10,7 +10,7 @@ export const absent = Symbol('absent');
  *
  * @example difference({ a: 1, b: [2] }, { b: [3] }) // 'b.0 is 2, not 3'
  */
-export function difference(value: unknown, pattern: unknown, path = ''): string | undefined {
+export function findMismatch(value: unknown, pattern: unknown, path = ''): string | undefined {
   const subject = path === '' ? 'the answer' : path;
   if (pattern === absent)
     return value === undefined || value === null ? undefined : `${subject} is there: ${formatValue(value)}`;
@@ -27,7 +27,7 @@ export function difference(value: unknown, pattern: unknown, path = ''): string 
   if (Array.isArray(pattern) && (!Array.isArray(value) || value.length !== pattern.length))
     return `${subject} is ${formatValue(value)}, not ${formatValue(pattern)}`;
   for (const [key, subpattern] of Object.entries(pattern)) {
-    const mismatch = difference(propertiesOf(value)[key], subpattern, path === '' ? key : `${path}.${key}`);
+    const mismatch = findMismatch(propertiesOf(value)[key], subpattern, path === '' ? key : `${path}.${key}`);
     if (mismatch !== undefined) return mismatch;
   }
   return undefined;
@@ -35,13 +35,13 @@ export function difference(value: unknown, pattern: unknown, path = ''): string 
 
 /** Throws with the first difference between `value` and `pattern`. */
 export function expect(value: unknown, pattern: unknown, label = ''): void {
-  const mismatch = difference(value, pattern);
+  const mismatch = findMismatch(value, pattern);
   if (mismatch !== undefined) throw new Error(label === '' ? mismatch : `${label}: ${mismatch}`);
 }
 
 /** Matches a list that has an item like `pattern`. */
 export function including(pattern: unknown): (value: unknown) => boolean {
-  return (value) => Array.isArray(value) && value.some((item) => difference(item, pattern) === undefined);
+  return (value) => Array.isArray(value) && value.some((item) => findMismatch(item, pattern) === undefined);
 }
 
 /** Returns the value at a dotted path, for example `spec.containers.0.image`. */

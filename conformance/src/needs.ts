@@ -27,7 +27,7 @@ export async function detectClusterFacts(
       fieldAt(node, 'spec.unschedulable') !== true,
   );
   const runtimes = readyNodes.map((node) => String(fieldAt(node, 'status.nodeInfo.containerRuntimeVersion')));
-  const dns = await connection.call('GET', '/api/v1/namespaces/kube-system/services/kube-dns');
+  const dnsResponse = await connection.call('GET', '/api/v1/namespaces/kube-system/services/kube-dns');
   const unmetNeeds = new Map<Need, string>();
   if (readyNodes.length === 0) unmetNeeds.set('nodes', 'needs a ready node');
   if (readyNodes.length < 2) unmetNeeds.set('two nodes', 'needs two ready nodes');
@@ -38,7 +38,7 @@ export async function detectClusterFacts(
     );
   if (!/^(127\.|localhost$|\[::1\]$)/.test(connection.server.hostname))
     unmetNeeds.set('webhooks', 'needs a cluster on this machine, whose apiserver reaches 127.0.0.1');
-  if (dns.code !== 200) unmetNeeds.set('DNS', 'needs cluster DNS');
+  if (dnsResponse.code !== 200) unmetNeeds.set('DNS', 'needs cluster DNS');
   else if (unmetNeeds.has('isolated containers') && !mayMount())
     unmetNeeds.set('DNS', 'needs containers with their own resolv.conf (root, or --runtime namespace)');
   if (spawnSync('kubectl', ['version', '--client']).status !== 0) unmetNeeds.set('kubectl', 'needs kubectl');

@@ -60,7 +60,7 @@ export async function output(
   return text;
 }
 
-const execLimitMs = 20_000;
+const handshakeTimeoutMs = 20_000;
 
 /**
  * Runs a command in a running container. Returns its output, and the final Status object, which carries the
@@ -77,7 +77,7 @@ export async function exec(
   const { tls, headers } = lab.connection;
   const options = {
     headers: { ...headers },
-    handshakeTimeout: execLimitMs,
+    handshakeTimeout: handshakeTimeoutMs,
     ...(tls as WebSocket.ClientOptions),
   };
   const socket = new WebSocket(url, 'v4.channel.k8s.io', options);

@@ -39,7 +39,7 @@ const csi = { driver: 'lab.example.com', volumeHandle: 'lab' };
  * PV would occupy addresses or a host folder on a cluster with nodes. The remaining kinds have no shared
  * sample, because Kubernetes 1.34 does not serve them.
  */
-const customManifests: Readonly<Record<string, Sample['draft']>> = {
+const customManifests: Readonly<Record<string, Sample['makeManifest']>> = {
   services: () => ({ spec: { ports: [{ port: 80 }], selector: { app: 'none' } } }),
   nodes: () => ({ spec: { unschedulable: true, taints: [{ key: 'no-kubelet', effect: 'NoSchedule' }] } }),
   persistentvolumes: () => ({
@@ -73,7 +73,7 @@ const customManifests: Readonly<Record<string, Sample['draft']>> = {
 const statusOnly = { status: testStatus, statusTakesMetadata: false };
 
 /** The changes that the checks send, by plural. */
-const changesByPlural: Readonly<Record<string, Omit<Sample, 'plural' | 'draft'>>> = {
+const changesByPlural: Readonly<Record<string, Omit<Sample, 'plural' | 'makeManifest'>>> = {
   flowschemas: { change: { spec: { matchingPrecedence: 9_001 } }, ...statusOnly },
   prioritylevelconfigurations: {
     change: { spec: { limited: { nominalConcurrencyShares: 3 } } },
@@ -102,5 +102,5 @@ const changesByPlural: Readonly<Record<string, Omit<Sample, 'plural' | 'draft'>>
 export function sample(plural: string): Sample {
   const { apiVersion, kind } = resourceOf(plural);
   const shared = ({ id }: Lab) => ({ ...validObject(`${apiVersion} ${kind}`, id), immutable: undefined });
-  return { plural, draft: customManifests[plural] ?? shared, ...changesByPlural[plural] };
+  return { plural, makeManifest: customManifests[plural] ?? shared, ...changesByPlural[plural] };
 }

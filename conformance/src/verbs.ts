@@ -10,7 +10,7 @@ import type { ApiObject, Manifest } from './thing.js';
 export interface Sample {
   readonly plural: string;
   /** Returns the manifest of the object to create. */
-  readonly draft: (lab: Lab) => Manifest | Promise<Manifest>;
+  readonly makeManifest: (lab: Lab) => Manifest | Promise<Manifest>;
   /**
    * Names of the two objects that `checkEveryVerb` creates. By default they are derived from the lab's id.
    */
@@ -50,8 +50,8 @@ async function checkDiscovery(lab: Lab, { plural, status }: Sample): Promise<voi
     expect(fieldAt(resourceList, 'resources'), including({ name: `${name}/status` }), `discovery of ${name}/status`);
 }
 
-async function createSample(lab: Lab, { plural, draft, names }: Sample, index: 0 | 1): Promise<ApiObject> {
-  const manifest = await draft(lab);
+async function createSample(lab: Lab, { plural, makeManifest, names }: Sample, index: 0 | 1): Promise<ApiObject> {
+  const manifest = await makeManifest(lab);
   const name = names?.[index] ?? `${lab.id}-${'ab'[index]}`;
   const labels = { lab: lab.id, ...(manifest.metadata?.labels as object | undefined) };
   return lab.create(plural, { ...manifest, metadata: { ...manifest.metadata, name, labels } });
@@ -83,7 +83,7 @@ export async function checkEveryVerb(lab: Lab, sample: Sample): Promise<void> {
 
   await lab.remove(plural, name);
   await watch.until({ type: 'DELETED', object: { metadata: { name } } });
-  await lab.gone(plural, name);
+  await lab.untilGone(plural, name);
   await lab.removeAll(plural, labelSelector);
   await lab.untilList(plural, labelSelector, []);
 }
@@ -118,11 +118,11 @@ export async function checkStatus(
 /** Checks that deletecollection with a label selector deletes only the matching objects. */
 export async function checkDeleteCollection(lab: Lab, sample: Sample): Promise<void> {
   const { plural } = sample;
-  const draft = await sample.draft(lab);
+  const manifest = await sample.makeManifest(lab);
   const createInGroup = (name: string, group: string) =>
     lab.create(plural, {
-      ...draft,
-      metadata: { ...draft.metadata, name: `${lab.id}-${name}`, labels: { lab: lab.id, group } },
+      ...manifest,
+      metadata: { ...manifest.metadata, name: `${lab.id}-${name}`, labels: { lab: lab.id, group } },
     });
   await Promise.all([createInGroup('a', 'goes'), createInGroup('b', 'goes'), createInGroup('c', 'stays')]);
   const toDelete = `lab=${lab.id},group=goes`;

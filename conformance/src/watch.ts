@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { difference, formatValue } from './match.js';
+import { findMismatch, formatValue } from './match.js';
 import type { ApiObject } from './thing.js';
 
 export interface WatchEvent {
@@ -8,7 +8,7 @@ export interface WatchEvent {
   readonly object: ApiObject;
 }
 
-const eventLimitMs = 20_000;
+const eventTimeoutMs = 20_000;
 const pollMs = 10;
 
 /** Collects the events of a watch. */
@@ -31,14 +31,14 @@ export class Watch {
   }
 
   /** Returns the next event that matches `pattern`, skipping others. */
-  async until(pattern: unknown, limitMs = eventLimitMs): Promise<WatchEvent> {
-    const endMs = Date.now() + limitMs;
+  async until(pattern: unknown, limitMs = eventTimeoutMs): Promise<WatchEvent> {
+    const deadlineMs = Date.now() + limitMs;
     for (;;) {
       const event = this.events[this.#nextIndex];
       if (event !== undefined) {
         this.#nextIndex += 1;
-        if (difference(event, pattern) === undefined) return event;
-      } else if (Date.now() > endMs) {
+        if (findMismatch(event, pattern) === undefined) return event;
+      } else if (Date.now() > deadlineMs) {
         const recentEvents = this.events.slice(-5).map(({ type, object }) => `${type} ${object.metadata?.name}`);
         throw new Error(
           `the watch has no event like ${formatValue(pattern)}; last: ${recentEvents.join(', ') || 'none'}`,

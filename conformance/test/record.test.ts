@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Outcome } from '../src/contract.js';
-import { absent, difference, including } from '../src/match.js';
+import { absent, findMismatch, including } from '../src/match.js';
 import { countsByArea, parseRecord, recordJson, renderReport, regressions } from '../src/record.js';
 import { mergeAttempts } from '../src/run.js';
 
@@ -53,5 +53,5 @@ t.test('the first difference from a pattern is reported', async (t) => {
     [{ spec: { containers: [] } }, 'spec.containers is [{"image":"busybox"}], not []'],
     [{ status: { phase: 'Running' } }, 'status is missing, not {"phase":"Running"}'],
   ] as const)
-    t.equal(difference(pod, pattern), expectedMessage);
+    t.equal(findMismatch(pod, pattern), expectedMessage);
 });

@@ -2,7 +2,7 @@
 
 import { isBrief } from '../src/brief.js';
 import { checkMeasuredFaults, checkRow, removeServers, startServer } from '../src/fault-contract/on-cluster.js';
-import { faultContract, hitsNode } from '../src/fault-contract/table.js';
+import { faultContract, isNodeFault } from '../src/fault-contract/table.js';
 import { faultNames, faultObjects } from '../src/fault-objects.js';
 import { namesOf } from '../src/load.js';
 import { until } from '../src/run.js';
@@ -10,7 +10,7 @@ import { type ClusterTest, waitTimeoutMs } from './compose-cluster.js';
 import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
 
 /** All kinds of faults, with the expected description of each. */
-const faults: readonly {
+const faultCases: readonly {
   readonly args: readonly string[];
   readonly text: RegExp;
   /** The fault stays active until it is healed. */
@@ -37,7 +37,7 @@ const faults: readonly {
  * A brief run tests only `stop` here. `faultObjectsTest` also injects every kind of fault, and the test of
  * the guided tour covers the kill, pause and partition commands.
  */
-const selectedFaults = faults.filter(({ args: [kind] }) => !isBrief || kind === 'stop');
+const selectedFaults = faultCases.filter(({ args: [kind] }) => !isBrief || kind === 'stop');
 
 const commandTests = selectedFaults.map(
   ({ args, text, needsHealing }): ClusterTest => ({
@@ -48,13 +48,13 @@ const commandTests = selectedFaults.map(
       const id = /\b(f\d+):/.exec(injected)?.[1] ?? '';
       // Faults that need no healing end when the affected component is back.
       const expectedState = needsHealing ? 'active' : 'healed';
-      const find = async () => {
+      const findFault = async () => {
         const listed: { id: string; state: string; text: string }[] = JSON.parse(
           await kubelab('chaos', 'list', '-o', 'json'),
         );
         return listed.find((fault) => fault.id === id && fault.state === expectedState);
       };
-      t.match((await until(`'${injected}' is ${expectedState}`, find, { timeoutMs: waitTimeoutMs })).text, text);
+      t.match((await until(`'${injected}' is ${expectedState}`, findFault, { timeoutMs: waitTimeoutMs })).text, text);
       if (needsHealing) t.match(await kubelab('chaos', 'heal', id), /healed/);
       await cluster.untilReady();
       await untilEchoRuns(cluster);
@@ -111,10 +111,10 @@ const contractTest: ClusterTest = {
   run: async (t, cluster) => {
     await startServer(cluster, 'client', 'node-1');
     await Promise.all(
-      faultContract.filter((row) => !hitsNode(row)).map((row) => checkRow(t, cluster, row, 'node-2')),
+      faultContract.filter((row) => !isNodeFault(row)).map((row) => checkRow(t, cluster, row, 'node-2')),
     );
     await checkMeasuredFaults(t, cluster);
-    for (const row of faultContract.filter(hitsNode)) {
+    for (const row of faultContract.filter(isNodeFault)) {
       await checkRow(t, cluster, row, 'node-2');
       await cluster.untilReady();
     }

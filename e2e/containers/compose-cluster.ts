@@ -66,14 +66,14 @@ export const docker = (...args: readonly string[]): Promise<string> => mustRun('
 export async function createComposeCluster(options: ComposeOptions): Promise<ComposeCluster> {
   const { project, checkout, version, prefix = '' } = options;
   const scratch = mkdtempSync(join(tmpdir(), 'kubelab-compose-'));
-  const folder = prefix === '' ? '.kubelab' : `.kubelab-${prefix}`;
-  const dataFolder = join(checkout, folder);
-  const net = options.env?.KUBELAB_NET ?? (await freeNetwork());
+  const dataFolderName = prefix === '' ? '.kubelab' : `.kubelab-${prefix}`;
+  const dataFolder = join(checkout, dataFolderName);
+  const net = options.env?.KUBELAB_NET ?? (await findFreeSubnet());
   const program = await locateCompose(version, scratch);
   const env = {
     COMPOSE_PROJECT_NAME: project,
     KUBELAB_NET: net,
-    ...(prefix === '' ? {} : { KUBELAB_PORT_PREFIX: prefix, KUBELAB_DATA: `./${folder}` }),
+    ...(prefix === '' ? {} : { KUBELAB_PORT_PREFIX: prefix, KUBELAB_DATA: `./${dataFolderName}` }),
     ...program.env,
     ...options.env,
   };
@@ -153,11 +153,11 @@ async function locateCompose(version: ComposeOptions['version'], scratch: string
  * Returns the first three octets of an IPv4 network that this machine does not use. A killed Docker engine
  * leaves its bridges behind, and they would break a new network with the same addresses.
  */
-export async function freeNetwork(): Promise<string> {
+export async function findFreeSubnet(): Promise<string> {
   const addresses = await mustRun('ip', ['-4', '-oneline', 'address']);
   const nets = Array.from({ length: 20 }, (_, index) => `172.31.${77 + index}`);
-  const free = nets.find((net) => !addresses.includes(` ${net}.`));
-  if (free === undefined)
+  const freeSubnet = nets.find((net) => !addresses.includes(` ${net}.`));
+  if (freeSubnet === undefined)
     throw new Error(`${nets[0]}.0/24 and the ${nets.length - 1} after it are taken:\n${addresses}`);
-  return free;
+  return freeSubnet;
 }

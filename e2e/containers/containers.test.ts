@@ -18,7 +18,7 @@ import { mustRun, run, runInBackground, until } from '../src/run.js';
 import { takeSteps } from '../src/take-steps.js';
 import { afterComposeUp, composeUp, tour, withDocker } from '../src/tours.js';
 import { chaosFaultTests, faultContractTests } from './chaos-faults.js';
-import { type ClusterTest, createComposeCluster, docker, freeNetwork, waitTimeoutMs } from './compose-cluster.js';
+import { type ClusterTest, createComposeCluster, docker, findFreeSubnet, waitTimeoutMs } from './compose-cluster.js';
 import { courseTests } from './course.js';
 import { dockerFaultTests } from './docker-faults.js';
 import { mockDockerHub } from './docker-hub.js';
@@ -207,7 +207,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
   const env = {
     ...onlyDocker.env,
     COMPOSE_PROJECT_NAME: 'kubelab-e2e-large',
-    KUBELAB_NET: await freeNetwork(),
+    KUBELAB_NET: await findFreeSubnet(),
   };
   const composeFileArgs = ['compose-file', '--nodes=3', '--members=5', 'large.yml'];
   t.match(await run('./kubelab', composeFileArgs, { ...onlyDocker, env }), { code: 0 });

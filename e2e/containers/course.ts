@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isBrief } from '../src/brief.js';
-import { expectNoTemporaryGrant, outageLabs } from '../src/labs.js';
+import { expectNoLabLeftovers, outageLabs } from '../src/labs.js';
 import type { ClusterTest } from './compose-cluster.js';
 
 /** Tests of the teaching commands (exercises, outage labs and the static site) under Docker Compose. */
@@ -22,7 +22,7 @@ export const courseTests: readonly ClusterTest[] = [
       run: async (t, { wrapper }) => {
         const result = await wrapper(['scenario', 'run', name]);
         t.equal(result.code, 0, 'all steps pass', result);
-        await expectNoTemporaryGrant(t, async (line) => {
+        await expectNoLabLeftovers(t, async (line) => {
           const { code, stdout } = await wrapper(line.split(' '));
           return { code, output: stdout };
         });

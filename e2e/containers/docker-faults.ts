@@ -16,7 +16,7 @@ const loadPauseMs = 150;
 interface DockerFault {
   readonly title: string;
   /** Injects the fault. */
-  harm(): Promise<unknown>;
+  inject(): Promise<unknown>;
   heal(): Promise<unknown>;
 }
 
@@ -33,7 +33,7 @@ interface Victim {
 type ResolvedVictim = Victim & { readonly service: string };
 
 /** Returns the Docker faults that docs/tasks/compose.md describes. Each fault affects all victims at once. */
-async function dockerFaultsFor(
+async function buildDockerFaults(
   cluster: ComposeCluster,
   victims: readonly ResolvedVictim[],
 ): Promise<DockerFault[]> {
@@ -44,28 +44,28 @@ async function dockerFaultsFor(
   // Use `docker start`, because `docker compose start` would first rerun the set-up container.
   const start = () => docker('start', ...ids);
   const faults: DockerFault[] = [
-    { title: 'kill', harm: composeAction('kill'), heal: start },
-    { title: 'pause', harm: pauseAll, heal: composeAction('unpause') },
+    { title: 'kill', inject: composeAction('kill'), heal: start },
+    { title: 'pause', inject: pauseAll, heal: composeAction('unpause') },
   ];
   // A brief run tests `stop` only for etcd members and apiservers, which hand over their work on shutdown.
   // For other components, a stop has the same effect as a kill.
   if (!isBrief || services.some((service) => /^(etcd-raft|apiserver)-/.test(service)))
-    faults.push({ title: 'stop', harm: composeAction('stop'), heal: start });
+    faults.push({ title: 'stop', inject: composeAction('stop'), heal: start });
   // A restart differs from stop and start only for services whose peers must notice a brief outage.
   if (services.some((service) => (isBrief ? /^machine-/ : /^(etcd-raft|machine|node)-/).test(service)))
-    faults.push({ title: 'restart', harm: composeAction('restart'), heal: async () => undefined });
+    faults.push({ title: 'restart', inject: composeAction('restart'), heal: async () => undefined });
   const networkEndpoints = await Promise.all(
     victims.filter(({ ownNetwork }) => ownNetwork).map(({ service }) => inspectAddress(cluster, service)),
   );
   if (networkEndpoints.length === 0) return faults;
   const { network } = cluster;
-  const disconnect = {
+  const disconnectFault = {
     title: 'disconnect',
-    harm: () => Promise.all(networkEndpoints.map(({ id }) => docker('network', 'disconnect', network, id))),
+    inject: () => Promise.all(networkEndpoints.map(({ id }) => docker('network', 'disconnect', network, id))),
     heal: () =>
       Promise.all(networkEndpoints.map(({ id, ip }) => docker('network', 'connect', '--ip', ip, network, id))),
   };
-  return [...faults, disconnect];
+  return [...faults, disconnectFault];
 }
 
 export async function inspectAddress(
@@ -98,8 +98,8 @@ export async function pause(cluster: ComposeCluster, service: string): Promise<v
 }
 
 function victimOf(instance: Instance): Victim {
-  const { kind, elected } = instance.description;
-  const target = kind === 'etcd-raft' ? 'leader' : elected ? `active ${kind}` : instance.name;
+  const { kind, usesLeaderElection } = instance.description;
+  const target = kind === 'etcd-raft' ? 'leader' : usesLeaderElection ? `active ${kind}` : instance.name;
   return { target, ownNetwork: machineOf(instance) === undefined };
 }
 
@@ -150,14 +150,14 @@ function untilResumed(description: string, load: Load, sinceMs: number): Promise
   });
 }
 
-const holderOf = async ({ kubelab }: ComposeCluster, role: string) => (await kubelab('which', role)).trim();
+const findRoleHolder = async ({ kubelab }: ComposeCluster, role: string) => (await kubelab('which', role)).trim();
 
-function untilTakenOver(cluster: ComposeCluster, role: string, former: string): Promise<unknown> {
-  const hasNewHolder = async () => (await holderOf(cluster, role)) !== former;
+function untilTakenOver(cluster: ComposeCluster, role: string, formerHolder: string): Promise<unknown> {
+  const hasNewHolder = async () => (await findRoleHolder(cluster, role)) !== formerHolder;
   return until(`another one is the ${role}`, hasNewHolder, { timeoutMs: waitTimeoutMs });
 }
 
-const everyKind = victimGroups.map(
+const perKindTests = victimGroups.map(
   (group, index): ClusterTest => ({
     title: `Docker's faults on ${group.map(({ target }) => target).join(', ')}, under load`,
     run: async (t, cluster) => {
@@ -165,29 +165,29 @@ const everyKind = victimGroups.map(
       for (const victim of group)
         resolvedVictims.push({
           ...victim,
-          service: isRole(victim) ? await holderOf(cluster, victim.target) : victim.target,
+          service: isRole(victim) ? await findRoleHolder(cluster, victim.target) : victim.target,
         });
-      const hits = (name: string) => resolvedVictims.some(({ service }) => service === name);
+      const isTargeted = (name: string) => resolvedVictims.some(({ service }) => service === name);
       const { writes, requests } = startLoad(cluster, `w${index}`);
       t.teardown(() => Promise.all([writes.stop(), requests.stop()]));
       const outages: string[] = [];
-      for (const { title, harm, heal } of await dockerFaultsFor(cluster, resolvedVictims)) {
-        await harm();
+      for (const { title, inject, heal } of await buildDockerFaults(cluster, resolvedVictims)) {
+        await inject();
         const injectedMs = performance.now();
         // endpoint-0 and load-balancer-0 hold the published ports and have no standby, so an outage is
         // expected.
-        if (!hits('endpoint-0')) await untilResumed(`after ${title}, writes`, writes, injectedMs);
-        if (!hits('load-balancer-0')) await untilResumed(`after ${title}, requests`, requests, injectedMs);
+        if (!isTargeted('endpoint-0')) await untilResumed(`after ${title}, writes`, writes, injectedMs);
+        if (!isTargeted('load-balancer-0')) await untilResumed(`after ${title}, requests`, requests, injectedMs);
         // Lease takeover is checked only after a kill: a hung holder takes 15 s, and sim/test covers that.
         for (const { target, service } of resolvedVictims.filter(isRole))
           if ((title === 'kill' || target === 'leader') && title !== 'restart')
             await untilTakenOver(cluster, target, service);
         await heal();
-        const healedMs = performance.now();
+        const healedAtMs = performance.now();
         await cluster.untilReady();
         await Promise.all([
-          untilResumed('writes', writes, healedMs),
-          untilResumed('requests', requests, healedMs),
+          untilResumed('writes', writes, healedAtMs),
+          untilResumed('requests', requests, healedAtMs),
         ]);
         outages.push(`${title} ${Math.round(outageMs(writes, injectedMs))} ms`);
       }
@@ -197,7 +197,7 @@ const everyKind = victimGroups.map(
       t.strictSame(lost, [], `no acknowledged write is lost; the next one came after: ${outages.join(', ')}`);
       await untilEchoRuns(cluster);
       // The verdict runs in chaos-0, so it must be restarted if chaos-0 was hit.
-      if (hits('chaos-0')) await cluster.kubelab('verdict', 'start');
+      if (isTargeted('chaos-0')) await cluster.kubelab('verdict', 'start');
       await untilClean(cluster);
       t.pass('the verdict is clean');
     },
@@ -231,4 +231,4 @@ const longPartition: ClusterTest = {
 /**
  * These tests need examples/echo.yaml, and the consistency checker (`kubelab verdict start`) must be running.
  */
-export const dockerFaultTests: readonly ClusterTest[] = isBrief ? everyKind : [...everyKind, longPartition];
+export const dockerFaultTests: readonly ClusterTest[] = isBrief ? perKindTests : [...perKindTests, longPartition];

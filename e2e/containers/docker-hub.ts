@@ -18,18 +18,18 @@ export async function mockDockerHub({ net, dataFolder }: ComposeCluster): Promis
   const registry = await serveLayout(layout);
   rmSync(layout, { recursive: true });
   const sockets = new Set<Socket>();
-  const gateway = createServer((client) => {
+  const tcpProxy = createServer((client) => {
     sockets.add(client);
     // Connection errors are ignored here, because the kubelet reports them as a failed image pull.
     pipeline(client, connect(Number(registry.host.split(':')[1]), '127.0.0.1'), client, () => undefined);
   });
-  await new Promise<void>((listening) => gateway.listen(0, `${net}.1`, listening));
-  const address = gateway.address();
+  await new Promise<void>((listening) => tcpProxy.listen(0, `${net}.1`, listening));
+  const address = tcpProxy.address();
   const port = typeof address === 'object' ? address?.port : undefined;
   mkdirSync(join(dataFolder, 'certs.d/docker.io'), { recursive: true });
   writeFileSync(join(dataFolder, 'certs.d/docker.io/hosts.toml'), `server = "http://${net}.1:${port}"\n`);
   return async () => {
-    gateway.close();
+    tcpProxy.close();
     for (const socket of sockets) socket.destroy();
     await registry.close();
   };

@@ -12,7 +12,7 @@ import { greeterImage } from '../systems/images.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 
 const waitOptions = { timeoutMs: waitTimeoutMs };
-const echo = { name: 'main', image: 'kubelab/echo' };
+const echoContainer = { name: 'main', image: 'kubelab/echo' };
 
 /** Starts one pod per entry of `specs`, and deletes them after the test. */
 async function startPods(t: Test, { kubectl }: ComposeCluster, specs: Readonly<Record<string, object>>) {
@@ -30,11 +30,11 @@ async function startPods(t: Test, { kubectl }: ComposeCluster, specs: Readonly<R
   await kubectl('wait', '--for=condition=Ready', `--timeout=${waitTimeoutMs}ms`, 'pod', ...podNames);
 }
 
-const fieldOf = async ({ kubectl }: ComposeCluster, pod: string, path: string) =>
+const readPodField = async ({ kubectl }: ComposeCluster, pod: string, path: string) =>
   (await kubectl.json('get', 'pod', pod)).at(path);
 
 /** Requests a URL from inside a pod that runs the echo image, and returns the body. */
-function fetchIn({ kubectl }: ComposeCluster, pod: string, url: string): Promise<string> {
+function fetchFromPod({ kubectl }: ComposeCluster, pod: string, url: string): Promise<string> {
   const script =
     'fetch(process.argv[1], { signal: AbortSignal.timeout(2000) }).then((r) => r.text()).then(console.log)';
   return kubectl('exec', pod, '--', 'node', '-e', script, url);
@@ -44,9 +44,9 @@ const isolation: ClusterTest = {
   title: "containers start under Docker's seccomp filter, also with namespaces that runc does not make",
   run: async (t, cluster) => {
     await startPods(t, cluster, {
-      plain: { containers: [echo] },
-      'shared-pids': { shareProcessNamespace: true, containers: [echo] },
-      'own-users': { hostUsers: false, containers: [echo] },
+      plain: { containers: [echoContainer] },
+      'shared-pids': { shareProcessNamespace: true, containers: [echoContainer] },
+      'own-users': { hostUsers: false, containers: [echoContainer] },
     });
     const script = 'grep -E "^(Seccomp|NoNewPrivs):" /proc/self/status; ls /';
     for (const pod of ['plain', 'shared-pids', 'own-users']) {
@@ -62,7 +62,7 @@ const limits: ClusterTest = {
   run: async (t, cluster) => {
     const resources = { limits: { cpu: '900m', memory: '256Mi' } };
     const securityContext = { capabilities: { add: ['IPC_LOCK'] } };
-    await startPods(t, cluster, { limited: { containers: [{ ...echo, resources, securityContext }] } });
+    await startPods(t, cluster, { limited: { containers: [{ ...echoContainer, resources, securityContext }] } });
     const script =
       'node -p "process.constrainedMemory()"; cd /sys/fs/cgroup; cat cpu.max || cat cpu/cpu.cfs_quota_us';
     t.match(await cluster.kubectl('exec', 'limited', '--', 'sh', '-c', script), /^268435456\n90000\s/);
@@ -78,24 +78,24 @@ const network: ClusterTest = {
     await new Promise<void>((listening) => outside.listen(0, `${cluster.net}.1`, listening));
     t.teardown(() => outside.close());
     await startPods(t, cluster, {
-      client: { nodeName: 'node-1', dnsPolicy: 'Default', containers: [echo] },
+      client: { nodeName: 'node-1', dnsPolicy: 'Default', containers: [echoContainer] },
       server: { nodeName: 'node-2', containers: [{ name: 'main', image: 'nginx' }] },
     });
     const { port } = propertiesOf(outside.address());
-    t.equal(await fetchIn(cluster, 'client', `http://${cluster.net}.1:${port}`), `${cluster.net}.101\n`);
+    t.equal(await fetchFromPod(cluster, 'client', `http://${cluster.net}.1:${port}`), `${cluster.net}.101\n`);
     const lookUp = "dns.promises.resolve4('machine-2').then(console.log)";
     const resolvedIps = await cluster.kubectl('exec', 'client', '--', 'node', '-e', lookUp);
     t.match(resolvedIps, `${cluster.net}.102`, "with dnsPolicy Default, a pod resolves its node's names");
-    const url = `http://${await fieldOf(cluster, 'server', 'status.podIP')}`;
-    t.match(await fetchIn(cluster, 'client', url), 'Welcome to nginx');
-    const source = await fieldOf(cluster, 'client', 'status.podIP');
+    const url = `http://${await readPodField(cluster, 'server', 'status.podIP')}`;
+    t.match(await fetchFromPod(cluster, 'client', url), 'Welcome to nginx');
+    const source = await readPodField(cluster, 'client', 'status.podIP');
     const isLogged = async () => (await cluster.kubectl('logs', 'server')).includes(`${source} - `);
     await until("nginx logs the client's own address", isLogged, waitOptions);
 
     const machine = await cluster.containerIdOf('machine-1');
     await docker('network', 'disconnect', cluster.network, machine);
     await docker('network', 'connect', '--ip', `${cluster.net}.101`, cluster.network, machine);
-    await t.resolves(until('the routes are back', () => fetchIn(cluster, 'client', url), waitOptions));
+    await t.resolves(until('the routes are back', () => fetchFromPod(cluster, 'client', url), waitOptions));
     await cluster.untilReady();
   },
 };
@@ -104,19 +104,19 @@ const podFaults: ClusterTest = {
   title: 'a partition and a delay affect pods on different nodes',
   run: async (t, cluster) => {
     await startPods(t, cluster, {
-      near: { nodeName: 'node-1', containers: [echo] },
-      far: { nodeName: 'node-2', containers: [echo] },
+      near: { nodeName: 'node-1', containers: [echoContainer] },
+      far: { nodeName: 'node-2', containers: [echoContainer] },
     });
-    const url = `http://${await fieldOf(cluster, 'far', 'status.podIP')}:8080`;
-    const untilResponds = () => until('far answers', () => fetchIn(cluster, 'near', url), waitOptions);
-    const withFault = async (fault: readonly string[], check: () => Promise<unknown>) => {
-      const { id, warnings } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...fault, '-o', 'json'));
-      t.comment(`${fault.join(' ')}: ${warnings.join('; ') || 'no warnings'}`);
+    const url = `http://${await readPodField(cluster, 'far', 'status.podIP')}:8080`;
+    const untilResponds = () => until('far answers', () => fetchFromPod(cluster, 'near', url), waitOptions);
+    const withFault = async (faultArgs: readonly string[], check: () => Promise<unknown>) => {
+      const { id, warnings } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...faultArgs, '-o', 'json'));
+      t.comment(`${faultArgs.join(' ')}: ${warnings.join('; ') || 'no warnings'}`);
       await check().finally(() => cluster.kubelab('chaos', 'heal', id));
     };
     await untilResponds();
     await withFault(['pod-partition', 'near', 'far'], () =>
-      t.rejects(fetchIn(cluster, 'near', url), /TimeoutError/),
+      t.rejects(fetchFromPod(cluster, 'near', url), /TimeoutError/),
     );
     await untilResponds();
     await withFault(['pod-delay', 'near', 'far', '--delay=500ms'], async () => {
@@ -138,13 +138,13 @@ const images: ClusterTest = {
     const piped = ['-c', 'tar -cC "$1" . | ./kubelab image load - --name greeter:2', 'sh', layout];
     const inCheckout = { cwd: cluster.checkout, env: cluster.env };
     t.equal(await mustRun('sh', piped, inCheckout), 'Loaded image: greeter:2\n');
-    const greeter = (nodeName: string, image: string) => ({
+    const greeterSpec = (nodeName: string, image: string) => ({
       nodeName,
       containers: [{ name: 'main', image, imagePullPolicy: 'Never' }],
     });
     await startPods(t, cluster, {
-      first: greeter('node-1', 'greeter:1'),
-      second: greeter('node-2', 'greeter:2'),
+      first: greeterSpec('node-1', 'greeter:1'),
+      second: greeterSpec('node-2', 'greeter:2'),
     });
     await cluster.kubelab('image', 'rm', 'greeter:1', 'greeter:2');
     t.match(await cluster.kubectl('exec', 'second', '--', 'cat', '/etc/greeting'), 'hello from the image');
@@ -172,19 +172,19 @@ const registryConfig: ClusterTest = {
   },
 };
 
-const faults: ClusterTest = {
+const nodeFailureTest: ClusterTest = {
   title: "pods survive their kubelet, but end with their node's container and with their machine",
   run: async (t, cluster) => {
     await startPods(t, cluster, {
-      victim: { nodeName: 'node-2', containers: [echo] },
-      witness: { nodeName: 'node-1', containers: [echo] },
+      victim: { nodeName: 'node-2', containers: [echoContainer] },
+      witness: { nodeName: 'node-1', containers: [echoContainer] },
     });
-    const url = `http://${await fieldOf(cluster, 'victim', 'status.podIP')}:8080/healthz`;
+    const url = `http://${await readPodField(cluster, 'victim', 'status.podIP')}:8080/healthz`;
     const untilRecovered = async (restarts: number) => {
       const isCounted = async () =>
-        (await fieldOf(cluster, 'victim', 'status.containerStatuses.0.restartCount')) === restarts;
+        (await readPodField(cluster, 'victim', 'status.containerStatuses.0.restartCount')) === restarts;
       await until(`the pod has ${restarts} restarts`, isCounted, waitOptions);
-      await until('it answers', () => fetchIn(cluster, 'witness', url), waitOptions);
+      await until('it answers', () => fetchFromPod(cluster, 'witness', url), waitOptions);
       await cluster.untilReady();
     };
     const processesOf = async (service: string) =>
@@ -219,5 +219,5 @@ export const nodeTests: readonly ClusterTest[] = [
   network,
   images,
   registryConfig,
-  faults,
+  nodeFailureTest,
 ];

@@ -24,7 +24,7 @@ async function startTimesOf({ compose }: ComposeCluster): Promise<Record<string,
 const membersIn = (status: string) => status.match(/^etcd-raft-\d+(?= +running)/gm);
 const volumeOf = ({ env }: ComposeCluster, name: string) => `${env.COMPOSE_PROJECT_NAME}_${name}`;
 
-const growsAndShrinks: ClusterTest = {
+const resizeTest: ClusterTest = {
   title: 'under load, members and nodes are added and removed',
   run: async (t, cluster) => {
     const { kubectl, kubelab, compose } = cluster;
@@ -44,11 +44,11 @@ const growsAndShrinks: ClusterTest = {
       zoneNodes.items().map((item) => [item.at('metadata.name'), item.at('status.capacity.cpu')]),
       [['node-3', '3']],
     );
-    const grown = await startTimesOf(cluster);
-    t.has(grown, initialStartTimes, 'no container was started again');
-    t.hasProps(grown, [isBrief ? 'etcd-raft-3' : 'etcd-raft-4', 'machine-4', 'node-4', 'kube-proxy-4']);
+    const startTimesAfterAdd = await startTimesOf(cluster);
+    t.has(startTimesAfterAdd, initialStartTimes, 'no container was started again');
+    t.hasProps(startTimesAfterAdd, [isBrief ? 'etcd-raft-3' : 'etcd-raft-4', 'machine-4', 'node-4', 'kube-proxy-4']);
     await compose('up', '--detach');
-    t.strictSame(await startTimesOf(cluster), grown, '`docker compose up` restarts no container');
+    t.strictSame(await startTimesOf(cluster), startTimesAfterAdd, '`docker compose up` restarts no container');
 
     await expectChange(t, cluster, 'remove etcd-raft-0', 'etcd-raft-0 removed');
     await expectChange(t, cluster, 'remove node-1', 'node-1 removed');
@@ -69,7 +69,7 @@ const growsAndShrinks: ClusterTest = {
     t.notMatch(status, 'finish');
     const { 'cloud-controller-manager-2': moved, ...otherStartTimes } = await startTimesOf(cluster);
     t.ok(moved, 'node-3 has taken the cloud-controller-manager of node-1');
-    t.has(grown, otherStartTimes, 'the other containers kept running');
+    t.has(startTimesAfterAdd, otherStartTimes, 'the other containers kept running');
     t.notMatch(Object.keys(otherStartTimes).join(), /etcd-raft-[04]|(machine|node|kube-proxy)-[14]/);
     t.notMatch(await docker('volume', 'ls'), volumeOf(cluster, 'node-1'));
     await writes.stop();
@@ -125,14 +125,14 @@ const losesTwoDisks: ClusterTest = {
  * These tests need examples/echo.yaml, and the consistency checker (`kubelab verdict start`) must be running.
  * Afterwards, some components have different names.
  */
-export const reconfigureTests: readonly ClusterTest[] = [growsAndShrinks, losesTwoDisks];
+export const reconfigureTests: readonly ClusterTest[] = [resizeTest, losesTwoDisks];
 
 /** This test needs a cluster whose COMPOSE_FILE is set in the shell. */
 export const replacesDamagedMember: ClusterTest = {
   title: 'a member that cannot start is replaced',
   run: async (t, cluster) => {
     await cluster.compose('kill', 'etcd-raft-1');
-    const damage = 'find /data -type f -exec sh -c \'echo damaged >"$1"\' sh {} \\;';
+    const damageScript = 'find /data -type f -exec sh -c \'echo damaged >"$1"\' sh {} \\;';
     const mount = `--volume=${volumeOf(cluster, 'etcd-raft-1')}:/data`;
     await docker(
       'run',
@@ -142,7 +142,7 @@ export const replacesDamagedMember: ClusterTest = {
       '--entrypoint=sh',
       cluster.env.KUBELAB_IMAGE ?? '',
       '-c',
-      damage,
+      damageScript,
     );
     await cluster.compose('start', 'etcd-raft-1');
     t.match(await cluster.wrapper(['replace', 'etcd-raft-1']), {

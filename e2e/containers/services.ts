@@ -105,9 +105,9 @@ export const serviceTests: readonly ClusterTest[] = [
       for (const port of [echoPort, localPort, ingressPort])
         t.match(urls, `http://127.0.0.1:${cluster.port(port)}`);
       t.match(urls, /far +NodePort +80\/TCP +<none>/);
-      const described = await kubectl(cluster, 'describe', 'service', 'local', 'far');
-      t.match(described, `80/TCP=127.0.0.1:${cluster.port(localPort)}`);
-      t.match(described, 'its NodePort 32000 is not published');
+      const describeOutput = await kubectl(cluster, 'describe', 'service', 'local', 'far');
+      t.match(describeOutput, `80/TCP=127.0.0.1:${cluster.port(localPort)}`);
+      t.match(describeOutput, 'its NodePort 32000 is not published');
     },
   },
   ...['kube-proxy-1', 'node-2'].map(

@@ -9,7 +9,7 @@ import { failoverExamples, kubelabEntry, scratchFolder } from '../src/failover.j
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 
 const succeeding = "setInterval(() => console.log('kubelab ok'), 100);";
-const exitsWith = (code: number) => `process.on('SIGTERM', () => process.exit(${code}));`;
+const exitOnSigterm = (code: number) => `process.on('SIGTERM', () => process.exit(${code}));`;
 const scriptContainer = (code: string) => ({ image: 'kubelab/node', args: ['-e', code] });
 const job = (code: string) => ({
   apiVersion: 'batch/v1',
@@ -19,12 +19,12 @@ const job = (code: string) => ({
     template: { spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'main', ...scriptContainer(code) }] } },
   },
 });
-const harmless = { patch: { object: 'service/web', merge: { metadata: { labels: { touched: 'yes' } } } } };
+const harmlessStep = { patch: { object: 'service/web', merge: { metadata: { labels: { touched: 'yes' } } } } };
 const baseScenario = {
   workload: 'deployment/web',
   client: { http: 'http://web/healthz' },
   timeout: '15s',
-  steps: [harmless],
+  steps: [harmlessStep],
 };
 
 const cases: readonly (readonly [name: string, fields: object, code: number, output: RegExp])[] = [
@@ -38,7 +38,7 @@ const cases: readonly (readonly [name: string, fields: object, code: number, out
     /1 passed/,
   ],
   ['never healthy', { client: { http: 'http://web/missing' } }, 1, /not healthy before.*status 404/s],
-  ['silent', { client: scriptContainer(`setInterval(() => {}, 100); ${exitsWith(0)}`) }, 1, /reported nothing/],
+  ['silent', { client: scriptContainer(`setInterval(() => {}, 100); ${exitOnSigterm(0)}`) }, 1, /reported nothing/],
   ['exits early', { client: scriptContainer("console.log('goodbye')") }, 1, /exited with code 0 before.*goodbye/s],
   [
     'ignores SIGTERM',

@@ -13,7 +13,7 @@ import { sleep, until } from '../src/run.js';
 import { type Client, startClients } from './clients.js';
 import { type MatrixRow, matrixRows } from './rows.js';
 
-const faultMs = 10_000;
+const faultDurationMs = 10_000;
 /**
  * The time for observations to reach history-0. The pause also prevents consecutive faults from being merged
  * into one incident.
@@ -52,7 +52,7 @@ async function runRow(t: Test, row: MatrixRow): Promise<void> {
   await untilServed(clients);
   const fromMs = Date.now();
   const { subjects, heal } = await row.inject(cluster);
-  await sleep(faultMs);
+  await sleep(faultDurationMs);
   await heal();
   await cluster.untilReady();
   await untilEchoRuns(cluster);

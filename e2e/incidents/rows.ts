@@ -27,9 +27,9 @@ interface ContainerType {
 
 const instances = instancesOf(topologyOf({ nodes: 2, containers: true }));
 const containerTypes: readonly ContainerType[] = [
-  ...descriptions.map(({ kind, elected }) => {
+  ...descriptions.map(({ kind, usesLeaderElection }) => {
     const ofKind = instances.filter(({ description }) => description.kind === kind);
-    const activeRole = elected ? `active ${kind}` : undefined;
+    const activeRole = usesLeaderElection ? `active ${kind}` : undefined;
     return {
       kind,
       services: ofKind.map(({ name }) => name),
@@ -51,8 +51,8 @@ const dockerActions: Readonly<Record<string, DockerAction>> = {
   },
   pause: async (cluster, services) => {
     // A machine container only provides the network namespace, so also pause the containers that use it.
-    const hosted = instances.filter((instance) => services.includes(`machine-${machineOf(instance)}`));
-    const ids = await Promise.all([...services, ...hosted.map(({ name }) => name)].map(cluster.containerIdOf));
+    const hostedInstances = instances.filter((instance) => services.includes(`machine-${machineOf(instance)}`));
+    const ids = await Promise.all([...services, ...hostedInstances.map(({ name }) => name)].map(cluster.containerIdOf));
     await Promise.all(ids.map(untilPausable));
     await docker('pause', ...ids);
     return () => docker('unpause', ...ids);
@@ -82,7 +82,7 @@ function buildDockerRows({ kind, services, hasOwnNetwork, role }: ContainerType)
 }
 
 /** The arguments of `kubelab chaos inject`. POD stands for one of the three pods. */
-const faults = {
+const chaosArgsByName = {
   'power-off': 'power-off node-1',
   'isolate-node': 'isolate node-1',
   'partition-node': 'partition node-1 / * --whole-node',
@@ -98,7 +98,7 @@ const faults = {
   'pod-link': 'pod-link app=echo app=echo --loss 50%',
 };
 
-const faultRows = Object.entries(faults).map(
+const chaosRows = Object.entries(chaosArgsByName).map(
   ([name, chaosArgs]): MatrixRow => ({
     name: `fault-${name}`,
     inject: async ({ kubelab, kubectl }) => {
@@ -111,4 +111,4 @@ const faultRows = Object.entries(faults).map(
   }),
 );
 
-export const matrixRows: readonly MatrixRow[] = [...containerTypes.flatMap(buildDockerRows), ...faultRows];
+export const matrixRows: readonly MatrixRow[] = [...containerTypes.flatMap(buildDockerRows), ...chaosRows];

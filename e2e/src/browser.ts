@@ -19,7 +19,7 @@ const chromiumPaths = [
 export interface DashboardPage {
   readonly page: Page;
   /** URLs of requests to hosts other than the dashboard's. */
-  readonly foreign: readonly string[];
+  readonly externalRequests: readonly string[];
   /** Uncaught exceptions, and violations of the page's Content Security Policy. */
   readonly errors: readonly string[];
   /** Opens a view by its URL fragment, for example `#/objects/pods`. */
@@ -46,11 +46,11 @@ export async function openDashboard(cluster: Pick<TestCluster, 'kubelab'>): Prom
   page.setDefaultTimeout(waitTimeoutMs);
   const link = (await cluster.kubelab('dashboard')).trim();
   const { host, origin } = new URL(link);
-  const foreign: string[] = [];
+  const externalRequests: string[] = [];
   const errors: string[] = [];
   page.on('request', (request) => {
     const url = new URL(request.url());
-    if (url.host !== host && url.protocol !== 'blob:') foreign.push(request.url());
+    if (url.host !== host && url.protocol !== 'blob:') externalRequests.push(request.url());
   });
   page.on('pageerror', (error) => errors.push(error.message));
   page.on('console', (message) => {
@@ -60,7 +60,7 @@ export async function openDashboard(cluster: Pick<TestCluster, 'kubelab'>): Prom
   await page.waitForSelector('.nav');
   return {
     page,
-    foreign,
+    externalRequests,
     errors,
     open: async (hash) => {
       await page.goto(`${origin}/${hash}`);

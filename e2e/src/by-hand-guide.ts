@@ -11,7 +11,7 @@ const readOnlyCommand = /^(kubectl (get|logs|exec)|kubelab by-hand (check|log|st
 const errorLinePattern = /^(problem: |command terminated with exit code)/;
 
 /** Returns the commands in the `console` blocks of docs/start/by-hand.md, with their expected output. */
-export function guideSteps(): Step[] {
+export function readGuideSteps(): Step[] {
   const text = readFileSync(join(root, 'docs/start/by-hand.md'), 'utf8').replaceAll('\r\n', '\n');
   return [...text.matchAll(/^```console\n(.*?)^```$/gms)].flatMap(([, block = '']) => parseTranscript(block));
 }
@@ -21,10 +21,10 @@ export function guideSteps(): Step[] {
  * an error.
  */
 export async function runGuideStep(shell: GuideShell, step: Step, command = step.command): Promise<void> {
-  const expectedCode = step.expected.some((line) => errorLinePattern.test(line)) ? 1 : 0;
+  const expectedCode = step.expectedLines.some((line) => errorLinePattern.test(line)) ? 1 : 0;
   const attempt = async () => {
     const { output, code } = await shell.type(command);
-    const difference = mismatch(step.expected, printedLines(output, 0), '');
+    const difference = mismatch(step.expectedLines, printedLines(output, 0), '');
     if (difference === undefined && code === expectedCode) return true;
     throw new Error(`'${command}' ended with ${code}; ${difference ?? 'its output is right'}:\n${output}`);
   };

@@ -5,7 +5,7 @@ import { createLinks, dialWire, noBytes, type WireClient } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import type { Test } from 'tap';
 import type { TestCluster } from './cluster.js';
-import { echoWithoutNodePort } from './echo.js';
+import { writeClusterIpEcho } from './echo.js';
 import { until } from './run.js';
 
 const waitTimeoutMs = 120_000;
@@ -52,7 +52,7 @@ export class ClusterUnderTest {
 
   /** Starts examples/echo.yaml without its NodePort. */
   async runEcho(): Promise<void> {
-    await this.#cluster.kubectl()('apply', '-f', echoWithoutNodePort(this.#cluster.dataDirectory));
+    await this.#cluster.kubectl()('apply', '-f', writeClusterIpEcho(this.#cluster.dataDirectory));
     await this.#cluster.kubectl()('rollout', 'status', 'deployment/echo', '--timeout=60s');
   }
 
@@ -64,11 +64,11 @@ export class ClusterUnderTest {
   }
 
   component(name: string): Promise<Component> {
-    return this.#find(`called ${name}`, (component) => component.name === name);
+    return this.#findComponent(`called ${name}`, (component) => component.name === name);
   }
 
   withRole(kind: string, role: string): Promise<Component> {
-    return this.#find(`${role} ${kind}`, (component) => component.kind === kind && component.role === role);
+    return this.#findComponent(`${role} ${kind}`, (component) => component.kind === kind && component.role === role);
   }
 
   /** Returns the faults that are active on a component. */
@@ -130,7 +130,7 @@ export class ClusterUnderTest {
     await Promise.all([...this.#clients.values()].map((client) => client.close()));
   }
 
-  async #find(description: string, matches: (component: Component) => boolean): Promise<Component> {
+  async #findComponent(description: string, matches: (component: Component) => boolean): Promise<Component> {
     const match = (await this.components()).find(matches);
     if (match === undefined) throw new Error(`no component is ${description}`);
     return match;

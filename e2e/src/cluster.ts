@@ -17,7 +17,7 @@ const portReleaseMs = 30_000;
  */
 const unresponsiveRetries = 5;
 /** How long `withRole` waits, because no component has the role during a leader election. */
-const electionMs = 30_000;
+const electionMsMax = 30_000;
 const portTaken = /port \d+ on 127\.0\.0\.1, which .* needs, is in use/;
 
 export interface ComponentState {
@@ -125,7 +125,7 @@ export function testCluster(options: TestClusterOptions): TestCluster {
     const hasUnresponsive = parsed.components.some(({ state }) => state === 'unresponsive');
     return hasUnresponsive && retries > 0 ? components(retries - 1) : parsed.components;
   };
-  const find = async (description: string, matches: (component: ComponentState) => boolean) => {
+  const findComponent = async (description: string, matches: (component: ComponentState) => boolean) => {
     const found = (await components()).find(matches);
     if (found === undefined) throw new Error(`no component is ${description}`);
     return found;
@@ -143,10 +143,10 @@ export function testCluster(options: TestClusterOptions): TestCluster {
     kubelabInBackground: (...args) =>
       runInBackground(process.execPath, [cliPath, '--data', dataDirectory, ...args]),
     components,
-    component: (name) => find(`called ${name}`, (component) => component.name === name),
+    component: (name) => findComponent(`called ${name}`, (component) => component.name === name),
     withRole: (kind, role) => {
-      const holder = () => find(`${role} ${kind}`, (c) => c.kind === kind && c.role === role);
-      return until(`one ${kind} is ${role}`, holder, { timeoutMs: electionMs });
+      const findHolder = () => findComponent(`${role} ${kind}`, (c) => c.kind === kind && c.role === role);
+      return until(`one ${kind} is ${role}`, findHolder, { timeoutMs: electionMsMax });
     },
     untilReady: async (timeoutMs = 60_000) => {
       const isReady = async () => (await kubelabResult('status')).code === 0;

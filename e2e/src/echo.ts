@@ -9,7 +9,7 @@ export const echoManifest = join(root, 'examples/echo.yaml');
 export const echoUrl = 'http://127.0.0.1:30080/';
 
 /** Writes a copy of the example without its NodePort, which another cluster on this machine may use. */
-export function echoWithoutNodePort(directory: string): string {
+export function writeClusterIpEcho(directory: string): string {
   const text = readFileSync(echoManifest, 'utf8');
   const path = join(directory, 'echo.yaml');
   writeFileSync(path, text.replace('type: NodePort', 'type: ClusterIP').replace(/, nodePort: \d+/, ''));

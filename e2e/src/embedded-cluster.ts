@@ -38,19 +38,19 @@ export function embeddedCluster({ nodes }: { readonly nodes: number }): Embedded
     if (access === undefined) throw new Error('the cluster has not been started');
     return access;
   };
-  const directory = () => dirname(requireStarted().kubeconfig);
+  const getDirectory = () => dirname(requireStarted().kubeconfig);
   return {
     get kubeconfig() {
       return requireStarted().kubeconfig;
     },
     get directory() {
-      return directory();
+      return getDirectory();
     },
     get port() {
       return Number(new URL(requireStarted().url).port);
     },
     kubectl: (path = defaultKubectl()) => {
-      const cacheDirectory = join(directory(), 'kubectl-cache');
+      const cacheDirectory = join(getDirectory(), 'kubectl-cache');
       return createKubectl(path, { kubeconfig: requireStarted().kubeconfig, cacheDirectory });
     },
     up: async () => {

@@ -216,8 +216,8 @@ async function spawnStore(
   environment: Readonly<Record<string, string>>,
 ): Promise<StoreProcess> {
   const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'pipe'] });
-  const errors: Buffer[] = [];
-  child.stderr.on('data', (chunk: Buffer) => errors.push(chunk));
+  const stderrChunks: Buffer[] = [];
+  child.stderr.on('data', (chunk: Buffer) => stderrChunks.push(chunk));
   const etcdctl = createEtcdctl(environment);
   const withShortTimeout = createEtcdctl({
     ...environment,
@@ -229,7 +229,7 @@ async function spawnStore(
     await until(
       `${command} answers`,
       async () => {
-        if (child.exitCode !== null) throw new Error(Buffer.concat(errors).toString());
+        if (child.exitCode !== null) throw new Error(Buffer.concat(stderrChunks).toString());
         const { code, stderr } = await withShortTimeout.result('endpoint', 'status');
         if (code !== 0) throw new Error(stderr);
         return true;
@@ -251,7 +251,7 @@ async function killAndWait(child: ChildProcess): Promise<void> {
 }
 
 /** Finds free ports. Another process could still take them before the caller does. */
-export async function freePorts(): Promise<{ readonly peer: number; readonly client: number }> {
+export async function findFreePorts(): Promise<{ readonly peer: number; readonly client: number }> {
   const [peer, clientServer] = [createServer(), createServer()];
   const portOf = async (server: typeof peer) => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

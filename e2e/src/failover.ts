@@ -51,15 +51,15 @@ export async function checkExample(
   const reportFolder = join(folder, 'report');
   const args = [kubelabEntry, 'test', ...flags, '--directory', folder, '--report', reportFolder];
   const { code, stdout, stderr } = await run(process.execPath, args, { timeoutMs: 900_000 });
-  const expected = expectedFailures[name] ?? {};
+  const expectedReasons = expectedFailures[name] ?? {};
   t.comment(stdout);
-  t.equal(code, Object.keys(expected).length === 0 ? 0 : 1, 'the exit code', { stderr });
+  t.equal(code, Object.keys(expectedReasons).length === 0 ? 0 : 1, 'the exit code', { stderr });
   t.strictSame(await readdir(folder), ['report'], 'the cluster is removed');
   const { cases, fixes }: { cases: ReportedCase[]; fixes?: unknown } = JSON.parse(
     await readFile(join(reportFolder, 'report.json'), 'utf8'),
   );
   for (const result of cases) {
-    const reason = expected[result.name];
+    const reason = expectedReasons[result.name];
     t.equal(result.verdict, reason === undefined ? 'passed' : 'failed', `the verdict of ${result.name}`);
     t.match(result.failures.join('\n'), reason ?? /^$/, 'the failure reason');
     if (result.figures !== null)
@@ -69,11 +69,11 @@ export async function checkExample(
 }
 
 function checkMetrics(t: Test, { faults, figures }: ReportedCase, log: string): void {
-  const faultMs = faults[0]?.fromMs ?? 0;
+  const faultAtMs = faults[0]?.fromMs ?? 0;
   const captureAll = (pattern: RegExp) => Array.from(log.matchAll(pattern), ([, text = '']) => text);
-  const errors = captureAll(/^(\S+) kubelab (?:fail|unknown)/gm).filter((time) => Date.parse(time) >= faultMs);
+  const errorTimes = captureAll(/^(\S+) kubelab (?:fail|unknown)/gm).filter((time) => Date.parse(time) >= faultAtMs);
   const successes = captureAll(/^(\S+) kubelab ok/gm).map(Date.parse);
-  const gaps = successes.map((ms, index) => (ms < faultMs ? 0 : ms - (successes[index - 1] ?? ms)));
+  const gapsMs = successes.map((ms, index) => (ms < faultAtMs ? 0 : ms - (successes[index - 1] ?? ms)));
   const valuesRead = new Set(captureAll(/kubelab read (.*)/g).flatMap((values) => values.split(' ')));
   const lost = captureAll(/kubelab ok write=(\S+)/g).filter((value) => !valuesRead.has(value));
   t.strictSame(
@@ -82,7 +82,7 @@ function checkMetrics(t: Test, { faults, figures }: ReportedCase, log: string): 
       outageMs: figures.outageMs,
       lost: figures.lostWrites ?? 0,
     },
-    { errors: errors.length, outageMs: Math.max(...gaps), lost: lost.length },
+    { errors: errorTimes.length, outageMs: Math.max(...gapsMs), lost: lost.length },
     "the metrics match the client's log",
   );
 }

@@ -21,7 +21,7 @@ export interface GuideShell {
 
 const exitCodeMarker = 'the command has ended with ';
 
-export function guideShell(program: string, args: readonly string[], options: SpawnOptions): GuideShell {
+export function startGuideShell(program: string, args: readonly string[], options: SpawnOptions): GuideShell {
   const shell = spawn(program, args, { ...options, stdio: ['pipe', 'pipe', 'inherit'] });
   const exited = once(shell, 'exit');
   const lines = createInterface({ input: shell.stdout })[Symbol.asyncIterator]();

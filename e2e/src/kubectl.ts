@@ -43,9 +43,9 @@ export function findKubectls(): string[] {
 function kubectlsIn(folder: string): string[] {
   if (!isAbsolute(folder) || !isExecutable(folder)) return [];
   const plain = join(folder, 'kubectl');
-  const home = isExecutable(plain) ? dirname(realpathSync(plain)) : folder;
-  const versioned = readdirSync(home).filter((name) => versionedName.test(name));
-  return (versioned.length > 0 ? versioned.map((name) => join(home, name)) : [plain]).filter(isExecutable);
+  const installFolder = isExecutable(plain) ? dirname(realpathSync(plain)) : folder;
+  const versioned = readdirSync(installFolder).filter((name) => versionedName.test(name));
+  return (versioned.length > 0 ? versioned.map((name) => join(installFolder, name)) : [plain]).filter(isExecutable);
 }
 
 /** Returns the path of the newest stock kubectl, or of kubelab's built-in kubectl if none is installed. */

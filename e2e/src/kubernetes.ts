@@ -10,7 +10,7 @@ import { Client } from '@kubelab/client';
 import { httpsTransport } from '@kubelab/client/https';
 import { ensurePki, kubeconfig } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
-import { freePorts, requireEtcd, startEtcd } from './etcd.js';
+import { findFreePorts, requireEtcd, startEtcd } from './etcd.js';
 import { fetchFromCondaForge } from './foreign-clients.js';
 import { until } from './run.js';
 
@@ -68,11 +68,11 @@ export async function startRealControlPlane(
   const apiserverPath = await kubernetesProgram('kube-apiserver');
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubernetes-'));
   const pathTo = (name: string) => join(directory, name);
-  const ports = await freePorts();
+  const ports = await findFreePorts();
   // etcd before 3.4.31 must send periodic progress notifications, or the apiserver's idle watches time out.
   const progress = '--experimental-watch-progress-notify-interval=1s';
   const etcd = await startEtcd({ name: 'etcd', dataDirectory: pathTo('etcd'), ports, flags: [progress] });
-  const { client: port } = await freePorts();
+  const { client: port } = await findFreePorts();
   const client = await writeCredentials(directory, `https://127.0.0.1:${port}`, hosts);
   const { run, killAll } = createProcessRunner(directory);
   const kubeconfigOf = (user: User) => pathTo(`${user}.conf`);

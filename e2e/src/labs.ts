@@ -83,7 +83,7 @@ export async function stepThroughLab(t: Test, lab: SteppedLab, runLine: RunLine)
     for (const command of commands) await expectDocumentedResult(t, runLine, command);
     await lab.pressEnter();
   }
-  await expectNoTemporaryGrant(t, runLine);
+  await expectNoLabLeftovers(t, runLine);
 }
 
 export async function expectDocumentedResult(t: Test, runLine: RunLine, command: string): Promise<void> {
@@ -98,7 +98,7 @@ export async function expectDocumentedResult(t: Test, runLine: RunLine, command:
  * Checks that a lab has removed its temporary permissions (`scenario-loan`) and its cluster-scoped objects,
  * whose names contain the word `lab`.
  */
-export async function expectNoTemporaryGrant(t: Test, runLine: RunLine): Promise<void> {
+export async function expectNoLabLeftovers(t: Test, runLine: RunLine): Promise<void> {
   const kinds = [
     'clusterroles,clusterrolebindings,roles,rolebindings,priorityclasses,apiservices',
     'validatingwebhookconfigurations,flowschemas,prioritylevelconfigurations',

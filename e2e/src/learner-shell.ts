@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Test } from 'tap';
 import { root, type TestCluster, testCluster } from './cluster.js';
 import type { RunLine } from './course.js';
-import { type GuideShell, guideShell } from './guide-shell.js';
+import { type GuideShell, startGuideShell } from './guide-shell.js';
 
 /**
  * Starts a cluster and a bash shell like that of a course reader, in which `kubelab` and `kubectl` use that
@@ -25,7 +25,7 @@ export async function openShell(cluster: TestCluster): Promise<GuideShell> {
     cli: join(root, 'dist/kubelab.mjs'),
     kubectl: cluster.kubectl().path,
   };
-  const shell = guideShell('bash', [], {
+  const shell = startGuideShell('bash', [], {
     cwd: dataDirectory,
     env: { ...process.env, ...programs, KUBECONFIG: kubeconfig },
   });

@@ -83,10 +83,10 @@ export function writeLayout(folder: string, images: Readonly<Record<string, Mach
   const manifests = Object.entries(images).map(([name, image]) => {
     const layers = [layerOfPrograms(...image.programs), layerOfFiles(image)];
     if (image.folders !== undefined) layers.push(layerOfPaths(image.folders));
-    const digests = layers.map(
+    const diffIds = layers.map(
       (layer) => `sha256:${createHash('sha256').update(gunzipSync(layer)).digest('hex')}`,
     );
-    const rootfs = { type: 'layers', diff_ids: digests };
+    const rootfs = { type: 'layers', diff_ids: diffIds };
     const manifest = addJson('manifest.v1+json', {
       schemaVersion: 2,
       config: addJson('config.v1+json', { config: image.config, rootfs }),

@@ -30,14 +30,14 @@ interface RealCluster {
   stop(): Promise<void>;
 }
 
-const fastClient = ['--kube-api-qps=1000', '--kube-api-burst=1000'];
+const highQpsFlags = ['--kube-api-qps=1000', '--kube-api-burst=1000'];
 /** Extra flags for each component: none, or flags that make the tests faster. */
 const tunings = {
   default: { scheduler: [], controllerManager: [], kubelet: '' },
   fast: {
-    scheduler: fastClient,
+    scheduler: highQpsFlags,
     // Many namespace workers, because each test deletes its namespace, and some tests wait for the deletion.
-    controllerManager: [...fastClient, '--concurrent-namespace-syncs=50'],
+    controllerManager: [...highQpsFlags, '--concurrent-namespace-syncs=50'],
     kubelet: '--sync-frequency 10s',
   },
 };
@@ -59,7 +59,7 @@ export async function startRealCluster(
     'ip link add lan address 02:00:00:00:78:fe up type bridge',
     `ip address add ${planeIp}/24 dev lan`,
   );
-  const flags = [
+  const apiServerFlags = [
     '--bind-address=0.0.0.0',
     `--advertise-address=${planeIp}`,
     '--endpoint-reconciler-type=lease',
@@ -67,7 +67,7 @@ export async function startRealCluster(
     '--enable-aggregator-routing',
     '--kubelet-preferred-address-types=InternalIP',
   ];
-  const plane = await startRealControlPlane(flags, [planeIp, '10.96.0.1']);
+  const plane = await startRealControlPlane(apiServerFlags, [planeIp, '10.96.0.1']);
   const nodes: RealNode[] = [];
   const stop = async () => {
     await Promise.all(nodes.map((node) => node.remove()));
@@ -119,7 +119,7 @@ async function joinNode(
   node: RealNode,
   index: number,
   plane: RealControlPlane,
-  flags: string,
+  extraKubeletFlags: string,
 ): Promise<ClusterNode> {
   const [name, ip, podCIDR] = [`real-${index}`, `192.168.78.${index}`, `10.244.${index}.0/24`];
   await shell(
@@ -136,12 +136,12 @@ async function joinNode(
   const nodeClient = plane.client.for<Node>(nodeKind);
   await nodeClient.create({ apiVersion: 'v1', kind: 'Node', metadata: { name }, spec: { podCIDR } });
   const boot = () => {
-    node.daemon(
+    node.startDaemon(
       'kubelet',
-      `exec kubelet --kubeconfig ${kubeconfig} --node-ip ${ip} --resolv-conf= --cluster-domain cluster.local ${flags} ${kubeletFlags}`,
+      `exec kubelet --kubeconfig ${kubeconfig} --node-ip ${ip} --resolv-conf= --cluster-domain cluster.local ${extraKubeletFlags} ${kubeletFlags}`,
     );
     // kube-proxy must not change the conntrack limit, which is global to the machine.
-    node.daemon(
+    node.startDaemon(
       'kube-proxy',
       `exec kube-proxy --kubeconfig ${kubeconfig} --bind-address ${ip} --cluster-cidr ${podRange} --conntrack-max-per-core 0`,
     );

@@ -41,7 +41,7 @@ export interface RealNode {
   /**
    * Starts a program that keeps running. Its output is in /var/log/NAME.log, and its PID in /run/NAME.pid.
    */
-  daemon(name: string, command: string): void;
+  startDaemon(name: string, command: string): void;
   /** Replaces the systemd unit: starts the kubelet as soon as kubeadm has configured it. */
   startKubelet(): void;
   /** Returns the last lines of each daemon's log. */
@@ -54,13 +54,13 @@ export interface RealNode {
  */
 export async function startRealNode(name: string, programs: readonly string[]): Promise<RealNode> {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-real-node-'));
-  const holder = spawn(join(root, 'e2e/real-node/start.sh'), [folder, name], {
+  const sandboxProcess = spawn(join(root, 'e2e/real-node/start.sh'), [folder, name], {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
-  const exited = once(holder, 'exit');
-  await Promise.race([once(holder.stdout, 'data'), exited]);
-  if (holder.exitCode !== null) throw new Error('the namespaces of the node could not be made');
-  const pid = childPidOf(childPidOf(holder.pid ?? 0));
+  const exited = once(sandboxProcess, 'exit');
+  await Promise.race([once(sandboxProcess.stdout, 'data'), exited]);
+  if (sandboxProcess.exitCode !== null) throw new Error('the namespaces of the node could not be made');
+  const pid = childPidOf(childPidOf(sandboxProcess.pid ?? 0));
   const nsenterArgs = (command: string) => [
     '--target',
     String(pid),
@@ -81,7 +81,7 @@ export async function startRealNode(name: string, programs: readonly string[]): 
   ];
   const daemons: BackgroundCommand[] = [];
   const shell = (command: string) => mustRun('nsenter', nsenterArgs(command), { timeoutMs });
-  const daemon = (log: string, command: string) =>
+  const startDaemon = (log: string, command: string) =>
     void daemons.push(
       runInBackground(
         'nsenter',
@@ -91,11 +91,11 @@ export async function startRealNode(name: string, programs: readonly string[]): 
   const node: RealNode = {
     pid,
     shell,
-    daemon,
-    startKubelet: () => daemon('kubelet', kubeletScript),
+    startDaemon,
+    startKubelet: () => startDaemon('kubelet', kubeletScript),
     logs: () => shell('tail -n 30 /var/log/*.log'),
     remove: async () => {
-      holder.stdin.end();
+      sandboxProcess.stdin.end();
       await exited;
       await Promise.all(daemons.map((daemonProcess) => daemonProcess.stop()));
       rmSync(folder, { recursive: true, force: true });
@@ -126,7 +126,7 @@ async function startContainerd(node: RealNode, folder: string): Promise<void> {
     `[${criSection}.cni]\nbin_dir = "${plugins}"\nconf_template = "${join(root, 'examples/real-kubelet/cni.template')}"`,
   ];
   writeFileSync(join(folder, 'containerd.toml'), `${configSections.join('\n')}\n`);
-  node.daemon('containerd', `rm -rf /etc/cni; exec containerd --config ${folder}/containerd.toml`);
+  node.startDaemon('containerd', `rm -rf /etc/cni; exec containerd --config ${folder}/containerd.toml`);
   await writeBusybox(join(folder, 'image'));
   await until('containerd answers', () => node.shell('ctr version'), { timeoutMs });
   await node.shell(`tar -cC ${folder}/image . | ctr -n k8s.io images import -`);

@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { compatibilityCalls } from './compatibility/calls.js';
-import { declaredFacts } from './compatibility/declared.js';
-import { type Facts, fixtures } from './compatibility/facts.js';
+import { collectDeclaredFacts } from './compatibility/declared.js';
+import { type Facts, fixturesFolder } from './compatibility/facts.js';
 import { withSession } from './compatibility/session.js';
 
 const [checkoutArgument, release] = process.argv.slice(2);
@@ -12,29 +12,29 @@ if (checkoutArgument === undefined || release === undefined) {
   process.exit(2);
 }
 const checkout = resolve(checkoutArgument);
-const folder = join(fixtures, 'releases', release);
+const releaseFolder = join(fixturesFolder, 'releases', release);
 const save = (file: string, facts: Facts) =>
-  writeFileSync(join(folder, file), `${JSON.stringify(facts, null, 1)}\n`);
+  writeFileSync(join(releaseFolder, file), `${JSON.stringify(facts, null, 1)}\n`);
 
-mkdirSync(join(folder, 'types'), { recursive: true });
+mkdirSync(join(releaseFolder, 'types'), { recursive: true });
 for (const file of readdirSync(join(checkout, 'dist/types'))) {
   const declarations = readFileSync(join(checkout, 'dist/types', file), 'utf8');
-  writeFileSync(join(folder, 'types', file), declarations.replace(/^ *\/\*\*.*?\*\/\n/gms, ''));
+  writeFileSync(join(releaseFolder, 'types', file), declarations.replace(/^ *\/\*\*.*?\*\/\n/gms, ''));
 }
 const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
-writeFileSync(join(folder, 'version'), `${version}\n`);
-save('declared.json', await declaredFacts(checkout));
+writeFileSync(join(releaseFolder, 'version'), `${version}\n`);
+save('declared.json', await collectDeclaredFacts(checkout));
 
-const earlierPath = join(folder, 'observed.json');
-const earlier: Facts = existsSync(earlierPath) ? JSON.parse(readFileSync(earlierPath, 'utf8')) : {};
+const earlierPath = join(releaseFolder, 'observed.json');
+const earlierFacts: Facts = existsSync(earlierPath) ? JSON.parse(readFileSync(earlierPath, 'utf8')) : {};
 const observed: Facts = {};
 await withSession(checkout, async ({ observe }) => {
   for (const call of compatibilityCalls) {
     const facts = await observe(call);
     // Facts that differ from an earlier recording of the same release depend on timing, so they are dropped.
-    const isStable = (fact: string) => facts.includes(fact) && (earlier[call.line]?.includes(fact) ?? true);
+    const isStable = (fact: string) => facts.includes(fact) && (earlierFacts[call.line]?.includes(fact) ?? true);
     observed[call.line] = facts.filter(isStable);
-    const unstable = [...facts, ...(earlier[call.line] ?? [])].filter((fact) => !isStable(fact));
+    const unstable = [...facts, ...(earlierFacts[call.line] ?? [])].filter((fact) => !isStable(fact));
     if (unstable.length > 0) process.stdout.write(`${call.line}: dropped ${unstable.join(', ')}\n`);
   }
 });

@@ -64,7 +64,7 @@ export function serviceLoad(urls: readonly string[], options: Omit<LoadConfig, '
   };
 }
 
-export function expectNoFailures(t: Test, load: ServiceLoad, during: string): void {
+export function expectNoFailures(t: Test, load: ServiceLoad, phaseDescription: string): void {
   const errors = load.failures().map(({ what }) => what);
-  t.strictSame(errors, [], `no request failed ${during} (${load.responseCount()} were answered)`);
+  t.strictSame(errors, [], `no request failed ${phaseDescription} (${load.responseCount()} were answered)`);
 }

@@ -30,7 +30,7 @@ function overlap(a, b) {
   return ['x', 'y'].every((axis) => extent(intersect(a, b, axis), axis) > tolerancePixels);
 }
 
-function describe(node) {
+function describeTextNode(node) {
   const owner = node.parentElement.closest('[class]');
   return `"${node.data.trim().slice(0, 40)}" (${owner?.getAttribute('class').trim()})`;
 }
@@ -121,7 +121,7 @@ function overlapsOf(lines) {
           ? overlap(a.whole, b.whole)
           : !a.isSticky && !b.isSticky && overlap(a.seen, b.seen),
       )
-      .map((b) => `overlap: ${describe(a.node)} and ${describe(b.node)}`),
+      .map((b) => `overlap: ${describeTextNode(a.node)} and ${describeTextNode(b.node)}`),
   );
 }
 
@@ -131,12 +131,12 @@ globalThis.findTextFaults = () => {
   for (const node of visibleTexts()) {
     const element = node.parentElement;
     const pixels = fontPixels(element);
-    if (pixels > 0 && pixels < fontPixelsMin) faults.push(`too small: ${describe(node)}`);
+    if (pixels > 0 && pixels < fontPixelsMin) faults.push(`too small: ${describeTextNode(node)}`);
     for (const box of linesOf(node)) {
       const line = { ...clip(box, element), node, overlay: element.closest(overlays) };
       line.isSticky = line.scroller !== undefined && getComputedStyle(line.scroller).position === 'sticky';
-      if (line.isClipped) faults.push(`clipped: ${describe(node)}`);
-      if (spills(line)) faults.push(`outside of its box: ${describe(node)}`);
+      if (line.isClipped) faults.push(`clipped: ${describeTextNode(node)}`);
+      if (spills(line)) faults.push(`outside of its box: ${describeTextNode(node)}`);
       // The bounding boxes of slanted labels overlap even if their letters do not.
       if (element.closest('.story-lanes') === null) lines.push(line);
     }

@@ -6,7 +6,7 @@ import { kubectlMinor } from './kubectl.js';
 import { run, until } from './run.js';
 import { mismatch, parseTranscript, printedLines, type Step } from './transcript.js';
 
-const eventuallyMs = 40_000;
+const retryTimeoutMs = 40_000;
 /** A step's timeout. It is generous, because on a busy machine, one step may start kubectl sixty times. */
 const stepMs = 180_000;
 
@@ -54,16 +54,16 @@ export function transcriptShell(options: {
   const runOnce = async (step: Step): Promise<Outcome> => {
     const { stdout, code } = await runBash(step.command);
     const printed = printedLines(stdout, code);
-    return { step, printed, wrong: mismatch(step.expected, printed, namespace) };
+    return { step, printed, wrong: mismatch(step.expectedLines, printed, namespace) };
   };
   const runStep = async (step: Step): Promise<Outcome> => {
-    if (!step.eventually) return runOnce(step);
+    if (!step.shouldRetry) return runOnce(step);
     let lastOutcome = await runOnce(step);
     const probe = async () => {
       if (lastOutcome.wrong !== undefined) lastOutcome = await runOnce(step);
       return lastOutcome.wrong === undefined;
     };
-    await until(step.command, probe, { timeoutMs: eventuallyMs, everyMs: 200 }).catch(() => undefined);
+    await until(step.command, probe, { timeoutMs: retryTimeoutMs, everyMs: 200 }).catch(() => undefined);
     return lastOutcome;
   };
   const minor = kubectlMinor(options.path);

@@ -19,9 +19,9 @@
 export interface Step {
   readonly lineNumber: number;
   readonly command: string;
-  readonly expected: readonly string[];
+  readonly expectedLines: readonly string[];
   /** True for `$~`: repeat the command until its output is as expected. */
-  readonly eventually: boolean;
+  readonly shouldRetry: boolean;
   /** The range of kubectl minor versions for which the step runs. */
   readonly versions: { readonly from: number; readonly to: number };
 }
@@ -39,25 +39,25 @@ const placeholders: Readonly<Record<string, string>> = {
 
 export function parseTranscript(text: string): Step[] {
   const steps: { -readonly [Key in keyof Step]: Step[Key] }[] = [];
-  let expected: string[] = [];
+  let expectedLines: string[] = [];
   text.split('\n').forEach((line, index) => {
     const commandMatch = /^\$(~?)(?:\[([\d.]*)([+-]?)([\d.]*)\])? (.*)$/.exec(line);
     const lastStep = steps.at(-1);
     if (commandMatch !== null) {
       const [, mark, first = '', sign = '', second = '', command = ''] = commandMatch;
-      expected = [];
+      expectedLines = [];
       steps.push({
         lineNumber: index + 1,
         command,
-        expected,
-        eventually: mark === '~',
+        expectedLines,
+        shouldRetry: mark === '~',
         versions: versionRange({ first, sign, second }),
       });
-    } else if (lastStep !== undefined && expected.length === 0 && /^>( |$)/.test(line)) {
+    } else if (lastStep !== undefined && expectedLines.length === 0 && /^>( |$)/.test(line)) {
       lastStep.command += `\n${line.slice(2)}`;
-    } else if (lastStep !== undefined && !/^##( |$)/.test(line)) expected.push(line);
+    } else if (lastStep !== undefined && !/^##( |$)/.test(line)) expectedLines.push(line);
   });
-  return steps.map((step) => ({ ...step, expected: withoutTrailingBlanks(step.expected) }));
+  return steps.map((step) => ({ ...step, expectedLines: withoutTrailingBlanks(step.expectedLines) }));
 }
 
 /** Parses a range of versions such as `1.30+`, `-1.29`, `1.28-1.30` or `1.31`. */
@@ -89,8 +89,8 @@ export function mismatch(
   const pattern = expected.map((line) => (line.trim() === '...' ? '...' : linePattern(line, namespace)));
   if (matches(pattern, printed, 0, 0)) return undefined;
   // The message names the first line that differs, or the first `...` if all lines before it match.
-  const differs = pattern.findIndex((line, index) => line === '...' || !lineMatches(line, printed[index]));
-  return `line ${differs + 1}: expected ${expected[differs] ?? 'no more'}, printed ${printed[differs] ?? 'no more'}`;
+  const mismatchIndex = pattern.findIndex((line, index) => line === '...' || !lineMatches(line, printed[index]));
+  return `line ${mismatchIndex + 1}: expected ${expected[mismatchIndex] ?? 'no more'}, printed ${printed[mismatchIndex] ?? 'no more'}`;
 }
 
 type LinePattern = RegExp | '...';

@@ -42,7 +42,7 @@ export async function verifyTranscripts(options: {
         for await (const { step, printed, wrong } of shell.play(name)) {
           const title = `${name}.txt:${step.lineNumber} ${step.command.split('\n')[0]}`;
           if (wrong === undefined) t.pass(title);
-          else t.equal(printed.join('\n'), step.expected.join('\n'), `${title} (${wrong})`);
+          else t.equal(printed.join('\n'), step.expectedLines.join('\n'), `${title} (${wrong})`);
         }
       });
 }

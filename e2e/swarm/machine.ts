@@ -77,7 +77,7 @@ export class Machine {
     const namespaces = `/proc/${this.#requireProcess().pid}/ns`;
     if (readlinkSync(`${namespaces}/mnt`) === readlinkSync('/proc/self/ns/mnt'))
       throw new Error(`machine ${this.number} has not booted`);
-    const enter = [
+    const nsenterFlags = [
       `--mount=${namespaces}/mnt`,
       `--net=${namespaces}/net`,
       `--uts=${namespaces}/uts`,
@@ -85,7 +85,7 @@ export class Machine {
     ];
     const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
     const cleanEnvCommand = ['env', '--ignore-environment', `--chdir=${this.#workDirectory}`, ...variables];
-    return mustRun('nsenter', [...enter, ...cleanEnvCommand, ...command], { timeoutMs: commandTimeoutMs });
+    return mustRun('nsenter', [...nsenterFlags, ...cleanEnvCommand, ...command], { timeoutMs: commandTimeoutMs });
   }
 
   /** Runs shell commands on the machine, and stops at the first failure. */

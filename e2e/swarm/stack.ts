@@ -16,9 +16,9 @@ function requireEnv(variable: string): string {
   return value;
 }
 
-const directory = requireEnv('KUBELAB_SWARM_DIRECTORY');
+const swarmDirectory = requireEnv('KUBELAB_SWARM_DIRECTORY');
 /** All machines share this folder, as if the user had copied the kubeconfig to each. */
-const checkout = join(directory, 'checkout');
+const checkout = join(swarmDirectory, 'checkout');
 export const kubeconfig = join(checkout, '.kubelab/swarm/kubeconfig');
 
 export const firstMachine = new Machine(1, checkout);
@@ -32,7 +32,7 @@ export async function prepareMachines(): Promise<void> {
   for (const folder of ['deploy', 'examples'])
     cpSync(join(root, folder), join(checkout, folder), { recursive: true });
   const image = requireEnv('KUBELAB_IMAGE');
-  const archive = join(directory, 'image.tar');
+  const archive = join(swarmDirectory, 'image.tar');
   await Promise.all([
     mustRun('docker', ['save', '--output', archive, image], { timeoutMs: 180_000 }),
     ...machines.map((machine) => machine.boot()),

@@ -224,13 +224,13 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
 
 testStep('with namespace.yml, pods are containers', async (t) => {
   await firstMachine.type(findGuideCommands('namespace.yml'));
-  const haveSwitched = async () => {
+  const useNamespaceRuntime = async () => {
     const nodes = (await callApi(firstMachine, '/api/v1/nodes')).items();
     return nodes.every((node) =>
       /^namespace:/.test(String(node.at('status.nodeInfo.containerRuntimeVersion'))),
     );
   };
-  await until('all nodes have the namespace runtime', haveSwitched, waitOptions);
+  await until('all nodes have the namespace runtime', useNamespaceRuntime, waitOptions);
   await untilServed(machines);
   for (const pod of await untilPodsOn(machines)) {
     const hostname = await kubectl(firstMachine, 'exec', pod, '--', 'node', '--print', 'os.hostname()');

@@ -150,8 +150,8 @@ export async function runApplications(t: Test, session: Session): Promise<void> 
   );
   await assertNginx(t, session);
   for (const { name } of databases) {
-    const encrypted = 'select ssl from pg_stat_ssl where pid = pg_backend_pid()';
-    t.equal(await query(session, name, encrypted), 't\n', `postgres ${name} speaks TLS`);
+    const tlsQuery = 'select ssl from pg_stat_ssl where pid = pg_backend_pid()';
+    t.equal(await query(session, name, tlsQuery), 't\n', `postgres ${name} speaks TLS`);
     await query(session, name, `create table notes as select 'kept by ${name}' as note`);
   }
   await assertPodLister(t, session);

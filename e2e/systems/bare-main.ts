@@ -15,9 +15,9 @@ const copyTimeoutMs = 600_000;
 const { name, id, home } = accountOf(bareSystem);
 
 /** Copies the contents of a folder. Keeps modification times, so that the copy is not compiled again. */
-async function copyEntries(from: string, to: string, excluded: RegExp): Promise<void> {
+async function copyEntries(from: string, to: string, excludePattern: RegExp): Promise<void> {
   mkdirSync(to, { recursive: true });
-  const entries = readdirSync(from).filter((entry) => !excluded.test(entry));
+  const entries = readdirSync(from).filter((entry) => !excludePattern.test(entry));
   await mustRun('cp', ['--archive', '--', ...entries, to], { cwd: from, timeoutMs: copyTimeoutMs });
 }
 
@@ -47,8 +47,8 @@ try {
   mkdirSync(supplies);
   await installDebian(bareSystem, root);
   await installNodeAndCheckout(root);
-  const enter = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, supplies, String(id), home, ''];
-  const env = [
+  const enterCommand = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, supplies, String(id), home, ''];
+  const envCommand = [
     'env',
     '-i',
     '--chdir=kubelab',
@@ -56,7 +56,7 @@ try {
     `USER=${name}`,
     'PATH=/usr/local/bin:/usr/bin',
   ];
-  const child = spawn('bash', [...enter, ...env, ...process.argv.slice(2)], { stdio: 'inherit' });
+  const child = spawn('bash', [...enterCommand, ...envCommand, ...process.argv.slice(2)], { stdio: 'inherit' });
   // The pid namespace and all its processes exit with this child.
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => child.kill('SIGKILL'));
   const [code] = await once(child, 'exit');

@@ -4,7 +4,7 @@ import { ensureCached, fetchFromCondaForge } from '../src/foreign-clients.js';
 import { mustRun } from '../src/run.js';
 import type { System } from './table.js';
 
-const debootstrapMs = 1_800_000;
+const debootstrapTimeoutMs = 1_800_000;
 const commonPackages = ['libstdc++6', 'iproute2', 'nftables', 'uidmap', 'crun', 'runc'];
 const releases = {
   12: { suite: 'bookworm', packages: commonPackages },
@@ -20,9 +20,9 @@ export async function fetchDebian(version: System['debian']): Promise<string> {
     mkdirSync(settings, { recursive: true });
     // Turns off dpkg's fsync, which would take longer than the rest of the installation.
     writeFileSync(join(settings, 'kubelab'), 'force-unsafe-io\n');
-    const debootstrap = ['debootstrap', '--variant=minbase', `--include=${packages.join(',')}`, suite, root];
+    const debootstrapCommand = ['debootstrap', '--variant=minbase', `--include=${packages.join(',')}`, suite, root];
     // debootstrap runs in a new mount namespace, so that it leaves no mounts behind if it is killed.
-    await mustRun('unshare', ['--mount', ...debootstrap], { timeoutMs: debootstrapMs });
+    await mustRun('unshare', ['--mount', ...debootstrapCommand], { timeoutMs: debootstrapTimeoutMs });
     // Keep the downloaded packages, because scripts/build-base.sh needs almost the same set.
     renameSync(join(root, 'var/cache/apt/archives'), join(directory, 'archives'));
     for (const folder of [

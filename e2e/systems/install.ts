@@ -23,9 +23,9 @@ export const accountOf = ({ user }: RootFileSystem) =>
  * are hard links into the cache, so replace them instead of writing to them.
  */
 export async function installDebian(system: RootFileSystem, root: string): Promise<void> {
-  const debian = await fetchDebian(system.debian);
-  await mustRun('cp', ['--archive', '--link', debian, root]);
-  await mustRun('cp', ['--archive', '--remove-destination', join(debian, 'etc'), root]);
+  const debianRoot = await fetchDebian(system.debian);
+  await mustRun('cp', ['--archive', '--link', debianRoot, root]);
+  await mustRun('cp', ['--archive', '--remove-destination', join(debianRoot, 'etc'), root]);
   writeFileSync(join(root, 'etc/hosts'), '127.0.0.1 localhost\n');
   writeFileSync(join(root, 'etc/resolv.conf'), 'nameserver 127.0.0.1\n');
   addUser(system, root);

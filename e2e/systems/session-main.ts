@@ -24,7 +24,7 @@ t.test('a cluster starts, runs workloads, and leaves nothing behind after `down`
     t.comment(notes);
     assert.doesNotMatch(notes, /pods run as host processes/);
     await takeTour(t, session);
-    if (system.hasApplications) await runApplications(t, session);
+    if (system.runsApplications) await runApplications(t, session);
   } catch (error) {
     // Prints the error as a comment too, because tap would join its lines into one.
     t.comment(String(error));

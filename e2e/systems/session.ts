@@ -8,16 +8,16 @@ import { checkoutFolder, suppliesFolder } from './paths.js';
 import type { System } from './table.js';
 
 export const timeoutMs = 120_000;
-const folder = join(homedir(), 'kubelab');
-const cliPath = join(folder, 'cli/bin/kubelab.mjs');
+const installFolder = join(homedir(), 'kubelab');
+const cliPath = join(installFolder, 'cli/bin/kubelab.mjs');
 
 /** Runs kubelab and kubectl as a user would, inside one of the Linux test systems of table.ts. */
 export class Session {
   readonly system: System;
   /** The host and port of the registry that has the images of images.ts. */
   readonly registry: string;
-  readonly kubeconfig = join(folder, '.kubelab/kubeconfig');
-  readonly examples = join(folder, 'examples');
+  readonly kubeconfig = join(installFolder, '.kubelab/kubeconfig');
+  readonly examplesFolder = join(installFolder, 'examples');
   readonly kubectl = createKubectl(join(suppliesFolder, 'kubectl'), {
     kubeconfig: this.kubeconfig,
     cacheDirectory: join(homedir(), '.kube/cache'),
@@ -30,16 +30,16 @@ export class Session {
 
   /** Unpacks kubelab into the home directory, with the user's ownership and umask, as `git clone` would. */
   async install(): Promise<void> {
-    mkdirSync(folder);
-    const flags = ['--strip-components=1', '--no-same-owner', '--no-same-permissions'];
-    await mustRun('tar', ['-xzf', join(suppliesFolder, 'kubelab.tgz'), '-C', folder, ...flags]);
+    mkdirSync(installFolder);
+    const tarFlags = ['--strip-components=1', '--no-same-owner', '--no-same-permissions'];
+    await mustRun('tar', ['-xzf', join(suppliesFolder, 'kubelab.tgz'), '-C', installFolder, ...tarFlags]);
     // The link provides lmdb, an optional native module.
-    symlinkSync(join(checkoutFolder, 'node_modules'), join(folder, 'node_modules'));
+    symlinkSync(join(checkoutFolder, 'node_modules'), join(installFolder, 'node_modules'));
   }
 
   /** Returns stderr followed by stdout, and rejects if the command fails. */
   async kubelab(...args: readonly string[]): Promise<string> {
-    const { code, stdout, stderr } = await run('node', [cliPath, ...args], { cwd: folder, timeoutMs });
+    const { code, stdout, stderr } = await run('node', [cliPath, ...args], { cwd: installFolder, timeoutMs });
     if (code !== 0) throw new Error(`kubelab ${args.join(' ')} ended with ${code}:\n${stderr}${stdout}`);
     return stderr + stdout;
   }
@@ -47,8 +47,8 @@ export class Session {
   /** Returns the notes that `up` prints about this system. */
   async up(): Promise<string> {
     // Replication works the same on every system, so only one system starts a replicated control plane.
-    const configArgs = this.system.hasApplications ? [] : writeConfigFlags(homedir(), unreplicated);
-    const output = await this.kubelab('up', '--detach', ...configArgs, ...this.system.flags);
+    const configArgs = this.system.runsApplications ? [] : writeConfigFlags(homedir(), unreplicated);
+    const output = await this.kubelab('up', '--detach', ...configArgs, ...this.system.upFlags);
     return (output.match(/^(note|warning):.*$/gm) ?? []).join('\n');
   }
 

@@ -13,7 +13,7 @@ import { packKubelab } from '../src/package.js';
 import { applicationImages, greeterImage } from './images.js';
 import { accountOf, install } from './install.js';
 import { checkoutFolder } from './paths.js';
-import { briefSystemNames, describe, type System, systems } from './table.js';
+import { briefSystemNames, describeSystem, type System, systems } from './table.js';
 
 const sessionSeconds = 600;
 const requestedNames = process.env.KUBELAB_SYSTEMS?.split(' ').filter(Boolean) ?? [];
@@ -36,22 +36,22 @@ t.before(async () => {
   mkdirSync(supplies);
   copyFileSync(kubectl, join(supplies, 'kubectl'));
   await packKubelab(join(supplies, 'kubelab.tgz'));
-  const extraImages = selectedSystems.some(({ hasApplications }) => hasApplications) ? applicationImages() : {};
+  const extraImages = selectedSystems.some(({ runsApplications }) => runsApplications) ? applicationImages() : {};
   writeLayout(join(supplies, 'images'), { greeter: greeterImage, ...extraImages });
 });
 
 /** Returns the arguments of bash that run session-main.ts in the system. */
 function sessionArguments(system: System, root: string): string[] {
   const { name, id, home } = accountOf(system);
-  const enter = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, supplies, String(id), home];
+  const enterCommand = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, supplies, String(id), home];
   const path = `${system.nodePrefix}/bin:/usr/bin${system.user === 'root' ? ':/usr/sbin' : ''}`;
   const env = [`HOME=${home}`, `USER=${name}`, `PATH=${path}`, `TAP_TIMEOUT=${sessionSeconds}`];
   const session = ['node', `${checkoutFolder}/e2e/dist/systems/session-main.js`, system.name];
-  return [...enter, system.traits.join(' '), 'env', '-i', ...env, ...session];
+  return [...enterCommand, system.traits.join(' '), 'env', '-i', ...env, ...session];
 }
 
 for (const system of selectedSystems)
-  t.test(describe(system), { timeout: 0 }, async (t) => {
+  t.test(describeSystem(system), { timeout: 0 }, async (t) => {
     const root = join(directory, system.name);
     t.teardown(() => rmSync(root, { recursive: true, force: true }));
     await install(system, root);

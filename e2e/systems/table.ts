@@ -17,11 +17,11 @@ export interface System {
   /** Programs that are not installed. Otherwise a system has both crun and runc. */
   readonly without: readonly string[];
   /** The flags of `kubelab up`. */
-  readonly flags: readonly string[];
+  readonly upFlags: readonly string[];
   /** The OCI runtime that must run the containers. */
   readonly runtime: 'crun' | 'runc' | 'built-in';
   /** Whether the user also runs nginx, postgres and a client of the API. */
-  readonly hasApplications?: true;
+  readonly runsApplications?: true;
 }
 
 export type RootFileSystem = Pick<System, 'debian' | 'user' | 'traits' | 'without'>;
@@ -35,7 +35,7 @@ export type Trait =
   | 'no-cgroups'
   | 'no-forwarding';
 
-const defaults = { nodePrefix: '/usr', traits: [], without: [], flags: [] } as const;
+const defaults = { nodePrefix: '/usr', traits: [], without: [], upFlags: [] } as const;
 
 /**
  * Not all combinations are tested. Each runtime runs with each kind of user. The built-in launcher also runs
@@ -49,7 +49,7 @@ export const systems: readonly System[] = [
     node: 20,
     user: 'with ids',
     runtime: 'crun',
-    hasApplications: true,
+    runsApplications: true,
   },
   {
     ...defaults,
@@ -90,7 +90,7 @@ export const systems: readonly System[] = [
     nodePrefix: '/opt/node',
     user: 'root',
     traits: ['rust-coreutils'],
-    flags: ['--oci-runtime', 'runc'],
+    upFlags: ['--oci-runtime', 'runc'],
     runtime: 'runc',
   },
   {
@@ -131,7 +131,7 @@ export const systems: readonly System[] = [
     node: 20,
     user: 'root',
     traits: ['bash-as-sh'],
-    flags: ['--oci-runtime', 'built-in'],
+    upFlags: ['--oci-runtime', 'built-in'],
     runtime: 'built-in',
   },
 ];
@@ -150,7 +150,7 @@ export const bareSystem: RootFileSystem = {
  */
 export const briefSystemNames: readonly string[] = ['applications', 'like-wsl', 'without-cgroups'];
 
-export function describe({ name, debian, node, user, traits, without, runtime }: System): string {
+export function describeSystem({ name, debian, node, user, traits, without, runtime }: System): string {
   const facts = [`Debian ${debian}`, `Node.js ${node}`, user === 'root' ? user : `a user ${user}`, runtime];
   return `${name}: ${[...facts, ...traits, ...without.map((program) => `no ${program}`)].join(', ')}`;
 }

@@ -13,7 +13,7 @@ const readText = (path: string) => readFileSync(path, 'utf8');
 
 /** Checks that the system matches its row in table.ts. Otherwise the test could pass and prove nothing. */
 export async function assertSystem(t: Test, system: System): Promise<void> {
-  const has: Record<Trait, boolean> = {
+  const detectedTraits: Record<Trait, boolean> = {
     'bash-as-sh': (await mustRun('/bin/sh', ['-c', 'echo "$BASH_VERSION"'])).trim() !== '',
     'rust-coreutils': !(await mustRun('env', ['--version'])).includes('GNU coreutils'),
     'mounts-below-usr': readText('/proc/self/mounts').includes(' /usr/'),
@@ -21,7 +21,7 @@ export async function assertSystem(t: Test, system: System): Promise<void> {
     'no-cgroups': readdirSync('/sys/fs/cgroup').length === 0,
     'no-forwarding': readText('/proc/sys/net/ipv4/ip_forward') === '0\n',
   };
-  const traits = Object.entries(has).flatMap(([trait, isPresent]) => (isPresent ? [trait] : []));
+  const traits = Object.entries(detectedTraits).flatMap(([trait, isPresent]) => (isPresent ? [trait] : []));
   t.strictSame(
     [parseInt(readText('/etc/debian_version'), 10), parseInt(process.versions.node, 10), traits.sort()],
     [system.debian, system.node, [...system.traits].sort()],
@@ -36,7 +36,7 @@ export async function assertSystem(t: Test, system: System): Promise<void> {
  */
 export async function takeTour(t: Test, session: Session): Promise<void> {
   const { kubectl } = session;
-  await kubectl('apply', '-f', join(session.examples, 'echo.yaml'));
+  await kubectl('apply', '-f', join(session.examplesFolder, 'echo.yaml'));
   await kubectl('run', 'greeter', `--image=${session.registry}/greeter`, '--labels=app=greeter');
   await session.wait('rollout', 'status', 'deployment/echo');
   const allRespond = async () => (await podsBehind('http://127.0.0.1:30080/', 6)).size === 3;

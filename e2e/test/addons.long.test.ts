@@ -24,7 +24,7 @@ t.before(async () => {
 });
 t.teardown(() => cluster.remove());
 
-function fileWith(name: string, items: readonly object[]): string {
+function writeListFile(name: string, items: readonly object[]): string {
   const path = join(cluster.dataDirectory, name);
   writeFileSync(path, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
   return path;
@@ -66,7 +66,7 @@ const route = {
 };
 
 /** Enables an add-on and returns its URL. */
-const enable = async (...args: readonly string[]) =>
+const enableAddon = async (...args: readonly string[]) =>
   /is ready: (http\S+)/.exec(await cluster.kubelab('addons', 'enable', ...args, '--timeout=2m'))?.[1];
 const listAddons = async () => JSON.parse(await cluster.kubelab('addons', 'list', '-o', 'json'));
 const objectNames = async (...args: readonly string[]) => (await kubectl('get', ...args, '-o=name')).trim();
@@ -84,15 +84,15 @@ t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster',
   await kubectl('create', 'deployment', 'web', '--image=kubelab/echo');
   await kubectl('expose', 'deployment', 'web', '--port=8080');
   await kubectl('apply', '-f', join(root, 'deploy/addons/prometheus.yaml'));
-  const gateway = await enable('traefik', '--definitions', fileWith('gateway.json', kinds.map(stubCrd)));
-  const prometheus = await enable('prometheus');
-  await kubectl('apply', '-f', fileWith('route.json', [route]));
+  const gatewayUrl = await enableAddon('traefik', '--definitions', writeListFile('gateway.json', kinds.map(stubCrd)));
+  const prometheus = await enableAddon('prometheus');
+  await kubectl('apply', '-f', writeListFile('route.json', [route]));
   await until(
     'the route works',
-    async () => (await curl(`${gateway}/shop`)).body.includes('web-'),
+    async () => (await curl(`${gatewayUrl}/shop`)).body.includes('web-'),
     waitOptions,
   );
-  t.equal((await curl(`${gateway}/other`)).code, 404);
+  t.equal((await curl(`${gatewayUrl}/other`)).code, 404);
 
   const query = async (expression: string): Promise<unknown[]> =>
     JSON.parse((await curl(`${prometheus}/api/v1/query?query=${encodeURIComponent(expression)}`)).body).data.result;
@@ -125,8 +125,8 @@ t.test('`addons enable` says why an add-on is not ready', async (t) => {
 });
 
 t.test("`addons disable` removes the add-ons, and a user's routes only on request", async (t) => {
-  const disable = (name: string) => cluster.kubelab('addons', 'disable', name);
-  const [printed] = await Promise.all(['traefik', 'prometheus', 'grafana'].map(disable));
+  const disableAddon = (name: string) => cluster.kubelab('addons', 'disable', name);
+  const [printed] = await Promise.all(['traefik', 'prometheus', 'grafana'].map(disableAddon));
   t.match(printed, 'CRDs were kept for HTTPRoute default/shop');
   t.equal(await objectNames('httproutes,gateways,gatewayclasses', '-A'), `httproute.${group}/shop`);
   await cluster.kubelab('addons', 'disable', 'traefik', '--delete-routes');

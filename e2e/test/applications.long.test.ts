@@ -83,7 +83,7 @@ t.test('`helm test` passes for the chart from `helm create`', async (t) => {
 });
 
 /** The guestbook of Kubernetes' examples: a front end writes to the leader and reads from its followers. */
-const frontEnd = `
+const frontEndScript = `
 const ask = (host, ...words) => new Promise((done, failed) => {
   const socket = require('net').connect(6379, host, () => socket.write(words.join(' ') + '\\r\\n'));
   socket.on('data', (data) => { socket.end(); done(String(data)); }).on('error', failed);
@@ -121,11 +121,11 @@ const tier = (name: string, port: number, replicas: number, container: object, s
 
 t.test('the guestbook finds the Redis leader and followers by Service name', async (t) => {
   const nodePort = 31_643;
-  const follow = ['--replicaof', 'redis-leader', '6379'];
+  const followerArgs = ['--replicaof', 'redis-leader', '6379'];
   const items = [
     ...tier('redis-leader', 6_379, 1, { image: 'redis' }),
-    ...tier('redis-follower', 6_379, 2, { image: 'redis', args: follow }),
-    ...tier(...(['frontend', 80, 3, { image: 'node', args: ['-e', frontEnd] }] as const), {
+    ...tier('redis-follower', 6_379, 2, { image: 'redis', args: followerArgs }),
+    ...tier(...(['frontend', 80, 3, { image: 'node', args: ['-e', frontEndScript] }] as const), {
       type: 'NodePort',
       ports: [{ port: 80, nodePort }],
     }),

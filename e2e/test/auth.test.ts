@@ -93,16 +93,16 @@ type: kubernetes.io/service-account-token
 ---`;
     await apply(`${secret('kept', 'robot')}${secret('orphan', 'ghost')}`);
     const readToken = async () => (await kubectl.json('get', 'secret', 'kept')).at('data.token');
-    const filled = await until('the Secret has a token', readToken, { timeoutMs: waitTimeoutMs });
-    const token = Buffer.from(String(filled), 'base64').toString();
+    const encodedToken = await until('the Secret has a token', readToken, { timeoutMs: waitTimeoutMs });
+    const token = Buffer.from(String(encodedToken), 'base64').toString();
     t.match(await listPodsWith(token), { code: 403, body: 'system:serviceaccount:default:robot' });
     const listSecretNames = async () => kubectl('get', 'secrets', '-o', 'name');
     await until('the Secret without an account is deleted', async () => !(await listSecretNames()).includes('orphan'), {
       timeoutMs: waitTimeoutMs,
     });
     await kubectl('delete', 'secret', 'kept');
-    const gone = async () => (await listPodsWith(token)).code === 401;
-    await until('the token of the deleted Secret is rejected', gone, { timeoutMs: waitTimeoutMs });
+    const isTokenRejected = async () => (await listPodsWith(token)).code === 401;
+    await until('the token of the deleted Secret is rejected', isTokenRejected, { timeoutMs: waitTimeoutMs });
   });
 
   t.test('expired bootstrap tokens are deleted automatically', async (t) => {

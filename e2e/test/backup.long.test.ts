@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { root, type TestCluster, testCluster } from '../src/cluster.js';
-import { echoWithoutNodePort, untilPods, waitTimeoutMs } from '../src/echo.js';
+import { writeClusterIpEcho, untilPods, waitTimeoutMs } from '../src/echo.js';
 import { requireEtcd } from '../src/etcd.js';
 import { mustRun, run, until } from '../src/run.js';
 
@@ -18,9 +18,9 @@ const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: waitTimeoutMs };
 const timeout = 300_000;
 const minimalFlags = ['--without', 'dashboard,chaos,dns'];
-const fileOf = (name: string) => join(cluster.dataDirectory, name);
-const backupPath = fileOf('lab.tar');
-const snapshot = fileOf('snapshot.db');
+const dataPathOf = (name: string) => join(cluster.dataDirectory, name);
+const backupPath = dataPathOf('lab.tar');
+const snapshot = dataPathOf('snapshot.db');
 
 t.teardown(() => Promise.all([cluster.remove(), newCluster.remove()]));
 
@@ -85,7 +85,7 @@ t.test(
   async (t) => {
     await requireEtcd();
     await cluster.up(...minimalFlags);
-    await kubectl('apply', '-f', echoWithoutNodePort(cluster.dataDirectory));
+    await kubectl('apply', '-f', writeClusterIpEcho(cluster.dataDirectory));
     t.equal((await kubectl.result(['apply', '-f', '-'], podWithPvcs)).code, 0);
     await kubectl('run', 'early', '--image=busybox', '--', 'sleep', '36001');
     await kubectl('create', 'configmap', 'kept');
@@ -99,8 +99,8 @@ t.test(
     await kubectl('create', 'configmap', 'lost');
 
     for (const file of [backupPath, snapshot]) {
-      writeFileSync(fileOf('cut'), readFileSync(file).subarray(0, -4_096));
-      t.match(await cluster.kubelabResult('restore', fileOf('cut'), '--yes'), {
+      writeFileSync(dataPathOf('cut'), readFileSync(file).subarray(0, -4_096));
+      t.match(await cluster.kubelabResult('restore', dataPathOf('cut'), '--yes'), {
         code: 1,
         stderr: /cut is damaged/,
       });
@@ -120,12 +120,12 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
   t.teardown(() => watch.stop());
   await untilReady(cluster, 'late');
   await until('the watch has begun', async () => watch.output().stdout.includes('"lost"'), waitOptions);
-  const highest = await versionOf('lost');
+  const versionBeforeRestore = await versionOf('lost');
   const podsBeforeRestore = await untilPods(kubectl, 3);
 
   await cluster.kubelab('restore', backupPath, '--no-volumes', '--yes');
   t.notOk(await hasConfigMap('lost'));
-  t.ok((await versionOf('kept')) > highest, 'resourceVersions grow, even for restored objects');
+  t.ok((await versionOf('kept')) > versionBeforeRestore, 'resourceVersions grow, even for restored objects');
   await until(
     'the watch is told to list again',
     async () => /Expired|too old/.test(JSON.stringify(watch.output())),
@@ -145,7 +145,7 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
 });
 
 t.test('concurrent restores are rejected, and a killed restore can be run again', { timeout }, async (t) => {
-  const highest = await versionOf('kept');
+  const versionBeforeRestore = await versionOf('kept');
   const killed = cluster.kubelabInBackground('restore', backupPath, '--yes');
   t.teardown(() => killed.stop());
   await until('the old store has ended', async () => killed.output().stderr.includes('replace the data'), {
@@ -157,7 +157,7 @@ t.test('concurrent restores are rejected, and a killed restore can be run again'
   await killed.stop();
   await cluster.kubelab('restore', backupPath, '--yes');
   t.equal(readFileSync(notePath(cluster), 'utf8'), 'saved');
-  t.ok((await versionOf('kept')) > highest);
+  t.ok((await versionOf('kept')) > versionBeforeRestore);
   await untilPods(kubectl, 3);
   await cluster.untilReady();
 });
@@ -168,11 +168,11 @@ t.test('a retained volume is saved, and only --force deletes it with its node', 
   await kubectl('patch', 'pv', volume, '-p', '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}');
   await kubectl('delete', 'pod/notes', 'pod/early', 'pvc/notes', '--now');
   await kubectl('patch', 'pv', volume, '-p', '{"spec":{"claimRef":null}}');
-  const foreign = `apiVersion: v1\nkind: PersistentVolume\nmetadata: {name: foreign}
+  const externalPvManifest = `apiVersion: v1\nkind: PersistentVolume\nmetadata: {name: foreign}
 spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namespace: a, name: b},
-  hostPath: {path: ${fileOf('foreign')}}}`;
-  await kubectl.result(['apply', '-f', '-'], foreign);
-  t.match(await cluster.kubelabResult('backup', '--volumes', fileOf('second.tar')), {
+  hostPath: {path: ${dataPathOf('foreign')}}}`;
+  await kubectl.result(['apply', '-f', '-'], externalPvManifest);
+  t.match(await cluster.kubelabResult('backup', '--volumes', dataPathOf('second.tar')), {
     code: 1,
     stdout: /and 2 volumes/,
     stderr: /the PVC a\/b: its data is outside/,
@@ -197,8 +197,8 @@ t.test(
   { timeout },
   async (t) => {
     await newCluster.kubelab('restore', backupPath, '--yes');
-    writeFileSync(fileOf('small.yaml'), '{members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1}');
-    await newCluster.up('--config', fileOf('small.yaml'), '--without', 'dashboard,chaos,dns,history');
+    writeFileSync(dataPathOf('small.yaml'), '{members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1}');
+    await newCluster.up('--config', dataPathOf('small.yaml'), '--without', 'dashboard,chaos,dns,history');
     const kubectl = newCluster.kubectl();
     await Promise.all([untilPods(kubectl, 3), untilReady(newCluster, 'notes')]);
     t.equal(await kubectl('get', 'nodes', '-o', 'name'), 'node/node-1\n');

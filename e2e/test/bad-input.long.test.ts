@@ -70,10 +70,10 @@ t.test('invalid manifests get the same errors as in Kubernetes, and are not stor
       /a lowercase RFC 1123 subdomain must consist of/,
     ],
   ];
-  for (const [text, expected] of cases) {
+  for (const [text, expectedError] of cases) {
     const { code, stderr } = await createFromText(text);
-    t.not(code, 0, String(expected));
-    t.match(stderr, expected);
+    t.not(code, 0, String(expectedError));
+    t.match(stderr, expectedError);
   }
   t.match((await kubectl.result(['get', 'configmap', 'bad'])).stderr, /NotFound/);
   t.match(
@@ -98,10 +98,10 @@ t.test(
     await cluster.down();
     const torn = segmentOf('etcd-raft-0');
     truncateSync(torn, readFileSync(torn).byteLength - 5);
-    const damaged = segmentOf('etcd-raft-1');
-    const bytes = readFileSync(damaged);
+    const damagedSegment = segmentOf('etcd-raft-1');
+    const bytes = readFileSync(damagedSegment);
     bytes.fill(0xff, 200, 260);
-    writeFileSync(damaged, bytes);
+    writeFileSync(damagedSegment, bytes);
     const { code, stderr } = await cluster.kubelabResult('up', '--detach');
     t.equal(code, 0);
     t.match(stderr, /running without etcd-raft-1.*is damaged at byte \d+.*replace etcd-raft-1/s);
@@ -112,7 +112,7 @@ t.test(
   },
 );
 
-const filesOf = () =>
+const readClusterFiles = () =>
   ['cluster.json', 'kubeconfig', 'supervisor.pid'].map((name) =>
     readFileSync(join(cluster.dataDirectory, name), 'utf8'),
   );
@@ -120,16 +120,16 @@ const filesOf = () =>
 t.test('`up` rejects the data directory of a running cluster, and changes nothing', async (t) => {
   const pids = async () => (await cluster.components()).map(({ name, pid }) => ({ name, pid }));
   await cluster.untilReady();
-  const [filesBefore, pidsBefore] = [filesOf(), await pids()];
-  for (const detach of [[], ['--detach']]) {
-    const { code, stderr } = await cluster.kubelabResult('up', '--port', String(port + 1_000), ...detach);
+  const [filesBefore, pidsBefore] = [readClusterFiles(), await pids()];
+  for (const detachFlags of [[], ['--detach']]) {
+    const { code, stderr } = await cluster.kubelabResult('up', '--port', String(port + 1_000), ...detachFlags);
     t.equal(code, 1);
     t.match(
       stderr,
       /is in use by the cluster at port 14443 \(process \d+ on .*For a second cluster, use --name NAME/,
     );
   }
-  t.strictSame(filesOf(), filesBefore);
+  t.strictSame(readClusterFiles(), filesBefore);
   await cluster.untilReady();
   t.strictSame(await pids(), pidsBefore, 'the same processes run');
 });

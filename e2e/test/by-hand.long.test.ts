@@ -17,9 +17,9 @@ import { dirname, join } from 'node:path';
 import { subnetOf } from '@kubelab/supervisor/cluster';
 import { subnetClaimAddress } from '@kubelab/topology';
 import t, { type Test } from 'tap';
-import { guideSteps, runGuideStep } from '../src/by-hand-guide.js';
+import { readGuideSteps, runGuideStep } from '../src/by-hand-guide.js';
 import { root } from '../src/cluster.js';
-import { guideShell } from '../src/guide-shell.js';
+import { startGuideShell } from '../src/guide-shell.js';
 import { findKubectls } from '../src/kubectl.js';
 import { mustRun, run } from '../src/run.js';
 import { untilSubnetIsFree } from '../src/turns.js';
@@ -35,8 +35,8 @@ const user = process.getuid?.() === 0 ? { uid: nobody, gid: nobody } : {};
  */
 const packageCopy = mkdtempSync(join(tmpdir(), 'kubelab-by-hand-'));
 const { files }: { files: string[] } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-const folders = files.filter((name) => !name.startsWith('!')).map((name) => name.replace(/\/\*.*/, ''));
-for (const name of new Set(['package.json', ...folders]))
+const packageEntries = files.filter((name) => !name.startsWith('!')).map((name) => name.replace(/\/\*.*/, ''));
+for (const name of new Set(['package.json', ...packageEntries]))
   cpSync(join(root, name), join(packageCopy, name), {
     recursive: true,
     filter: (path) => !/\.map$|\/node_modules$/.test(path),
@@ -57,7 +57,7 @@ const programPaths = new Map(
 );
 for (const [name, path] of programPaths) if (name !== 'kubectl') symlinkSync(path, join(programs, name));
 
-const shell = guideShell('/bin/sh', [], { cwd: packageCopy, env: { PATH: programs, HOME: packageCopy }, ...user });
+const shell = startGuideShell('/bin/sh', [], { cwd: packageCopy, env: { PATH: programs, HOME: packageCopy }, ...user });
 const servers: Server[] = [];
 const listen = (address: { host: string; port: number }) =>
   new Promise<Server>((resolve, reject) => {
@@ -107,7 +107,7 @@ t.test('docs/start/by-hand.md works as written, for an ordinary user with either
   await untilSubnetIsFree(port);
   // Cleans up even if this test is killed.
   await shell.type("trap 'node dist/kubelab.mjs --name hand down >/dev/null' EXIT");
-  for (const step of guideSteps()) {
+  for (const step of readGuideSteps()) {
     const startedMs = performance.now();
     await runGuideStep(shell, step);
     if (/^kubectl (get|logs|exec) /.test(step.command))

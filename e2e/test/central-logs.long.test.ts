@@ -18,15 +18,15 @@ import { readCredentials, sendRequest } from '../src/direct.js';
 import { until } from '../src/run.js';
 
 const port = 24_043;
-const historyOffset = 59;
+const historyPortOffset = 59;
 const waitOptions = { timeoutMs: 90_000, everyMs: 100 };
 
 /**
  * The requests that history-0 has exported, each as a string with the path, the `key` header and the body.
  */
-const exported: string[] = [];
+const exportedRequests: string[] = [];
 const receiver = createServer(async (request, response) => {
-  exported.push(`${request.url} ${request.headers.key} ${await readText(request).catch(String)}`);
+  exportedRequests.push(`${request.url} ${request.headers.key} ${await readText(request).catch(String)}`);
   response.end();
 });
 await once(receiver.listen(0, '127.0.0.1'), 'listening');
@@ -49,7 +49,7 @@ async function connectAs(name: string): Promise<WireClient> {
   });
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   const client = dialWire(context, {
-    addresses: [{ host: '127.0.0.1', port: port + historyOffset }],
+    addresses: [{ host: '127.0.0.1', port: port + historyPortOffset }],
     tls,
     to: 'history-0',
   });
@@ -60,8 +60,8 @@ const adminClient = await connectAs('admin');
 const credentials = readCredentials(cluster.kubeconfig);
 const podsUrl = `${credentials.server}/api/v1/namespaces/default/pods`;
 
-async function queryLogLines(query: object, history = adminClient): Promise<string[]> {
-  const { payload } = await history.request('history.logs', { head: query, payload: noBytes });
+async function queryLogLines(query: object, historyClient = adminClient): Promise<string[]> {
+  const { payload } = await historyClient.request('history.logs', { head: query, payload: noBytes });
   const response: LogResponse = JSON.parse(Buffer.from(payload).toString());
   return response.lines.map(({ text }) => text);
 }
@@ -101,7 +101,7 @@ t.test('lines of init containers, containers and deleted pods are stored', async
 t.test('the lines are exported by OTLP', async (t) => {
   const request = await until(
     'the last line is exported',
-    async () => exported.find((body) => body.includes('bye')),
+    async () => exportedRequests.find((body) => body.includes('bye')),
     waitOptions,
   );
   t.match(request, /^\/logs open .*k8s\.pod\.name.{4}short/s);
@@ -131,18 +131,18 @@ t.test("a static pod's log is found by label, and RBAC can allow a single pod's 
     method: 'POST',
     json: { metadata, roleRef, subjects },
   });
-  const dashboard = await connectAs('dashboard-0');
+  const dashboardClient = await connectAs('dashboard-0');
   const as = { commonName: 'alice', organizations: [] };
   const visible = await until(
     'the role applies',
     async () => {
-      const lines = await queryLogLines({ as }, dashboard);
+      const lines = await queryLogLines({ as }, dashboardClient);
       return lines.length > 0 && lines;
     },
     waitOptions,
   );
   t.strictSame(visible, ['from a file']);
-  await t.rejects(queryLogLines({ as, namespace: 'default', pod: 'short' }, dashboard), {
+  await t.rejects(queryLogLines({ as, namespace: 'default', pod: 'short' }, dashboardClient), {
     code: 'permissionDenied',
   });
 });
@@ -153,10 +153,10 @@ t.test('no line is lost or repeated when history-0 is down and the kubelet is ki
   await untilLine({ pod: 'counter' }, '3');
   await cluster.kubelab('stop', 'history-0');
   await sendRequest(credentials, `${podsUrl}/counter`, { method: 'DELETE' });
-  const folders = (path: string) => readdirSync(join(cluster.dataDirectory, 'node-1', path));
+  const listNodeFolder = (path: string) => readdirSync(join(cluster.dataDirectory, 'node-1', path));
   await until(
     'only the static pod is left, while history-0 is down',
-    async () => folders('pods').length === 1,
+    async () => listNodeFolder('pods').length === 1,
     waitOptions,
   );
   const { pid } = await cluster.component('node-1');
@@ -164,7 +164,7 @@ t.test('no line is lost or repeated when history-0 is down and the kubelet is ki
   await cluster.kubelab('start', 'history-0');
   await until(
     'the node has handed over its logs',
-    async () => folders('logs/removed').length === 0,
+    async () => listNodeFolder('logs/removed').length === 0,
     waitOptions,
   );
   const lines = await queryLogLines({ selector: 'app=counter', limit: 10_000 });

@@ -44,7 +44,7 @@ t.test('a certificate request that kubectl approves results in a working certifi
   );
   t.match(await kubectl('get', 'csr', 'jane'), /Approved,Issued/);
   writeFileSync(pathTo('jane.crt'), Buffer.from(certificate, 'base64'));
-  const details = await mustRun('openssl', [
+  const certificateText = await mustRun('openssl', [
     'x509',
     '-in',
     pathTo('jane.crt'),
@@ -53,9 +53,9 @@ t.test('a certificate request that kubectl approves results in a working certifi
     '-ext',
     'extendedKeyUsage',
   ]);
-  t.match(details, /O\s*=\s*testers, CN\s*=\s*jane/);
-  t.match(details, /TLS Web Client Authentication/);
-  t.notMatch(details, /Server Authentication/);
+  t.match(certificateText, /O\s*=\s*testers, CN\s*=\s*jane/);
+  t.match(certificateText, /TLS Web Client Authentication/);
+  t.notMatch(certificateText, /Server Authentication/);
 
   const pair = [`--client-certificate=${pathTo('jane.crt')}`, `--client-key=${pathTo('jane.key')}`];
   await kubectl('config', 'set-credentials', 'jane', '--embed-certs', ...pair);

@@ -19,7 +19,7 @@ t.teardown(async () => {
  * For each kind of fault, a check that the fault is in effect. Kinds that are not listed take effect once and
  * heal immediately.
  */
-const effects: Readonly<Record<string, () => Promise<boolean>>> = {
+const effectChecks: Readonly<Record<string, () => Promise<boolean>>> = {
   stop: () => subject.isInState('scheduler-1', 'stopped'),
   pause: () => subject.isInState('node-2', 'paused'),
   partition: async () => (await subject.suffers('etcd-raft-1')).links['etcd-raft-0']?.[0]?.blocked === true,
@@ -54,10 +54,10 @@ t.test('all kinds of faults can be active at once, and deleting their objects he
   for (const name of faultNames)
     await eventually(`fault/${name} is in force`, async () => {
       const phase = await statusOf(name, 'phase');
-      const effect = effects[name];
-      return effect === undefined
+      const hasEffect = effectChecks[name];
+      return hasEffect === undefined
         ? phase === 'Injected' || phase === 'Healed'
-        : phase === 'Injected' && effect();
+        : phase === 'Injected' && hasEffect();
     });
   await eventually('the fault with a schedule is injected again', async () => {
     return (await statusOf('pods', 'injections')) === '2';
@@ -75,8 +75,8 @@ t.test('all kinds of faults can be active at once, and deleting their objects he
 });
 
 t.test('a restarted chaos engine still heals faults, and reapplies them to a restarted target', async (t) => {
-  const delayFault = ['link', 'scheduler-0', 'apiserver', '--delay', '10ms', '--duration', '1h'];
-  await cluster.kubelab('chaos', 'inject', ...delayFault);
+  const delayFaultArgs = ['link', 'scheduler-0', 'apiserver', '--delay', '10ms', '--duration', '1h'];
+  await cluster.kubelab('chaos', 'inject', ...delayFaultArgs);
   await cluster.kubelab('chaos', 'inject', 'pause', 'node-2', '--duration', '3s');
   const { pid } = await subject.component('chaos-0');
   await cluster.kubelab('kill', 'chaos-0');

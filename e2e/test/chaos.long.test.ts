@@ -18,20 +18,20 @@ t.teardown(async () => {
 /** Injects a fault, waits for its effect, heals it, and checks that no fault is left. */
 async function injectAndHeal(
   args: readonly string[],
-  effect: (targets: readonly string[]) => Promise<boolean>,
+  hasEffect: (targets: readonly string[]) => Promise<boolean>,
 ): Promise<void> {
   // Take the targets from the response, because a role such as "leader" may resolve to another component
   // later.
   const { id, targets }: { id: string; targets: string[] } = JSON.parse(
     await cluster.kubelab('chaos', 'inject', ...args, '-o', 'json'),
   );
-  await eventually(`${args.join(' ')} shows`, () => effect(targets));
+  await eventually(`${args.join(' ')} shows`, () => hasEffect(targets));
   await cluster.kubelab('chaos', 'heal', id);
   t.strictSame(await subject.faultyComponents(), [], `${args.join(' ')} is healed`);
 }
 
 const pidOf = async (name = '') => (await subject.component(name)).pid;
-const echoPods = async () =>
+const listEchoPods = async () =>
   (await cluster.kubectl()('get', 'pods', '-l', 'app=echo', '-o', 'name')).trim().split('\n').sort();
 
 t.test('the cluster and the consistency checker start', async () => {
@@ -83,7 +83,7 @@ t.test('link faults delay, throttle and drop messages, and can select a message 
   await injectAndHeal(
     args.map((word) => (word === 'node' ? 'kubelet' : word)),
     async () => {
-      const podsBefore = await echoPods();
+      const podsBefore = await listEchoPods();
       const startedMs = performance.now();
       await cluster.kubectl()('scale', 'deployment/echo', `--replicas=${podsBefore.length + 1}`);
       await cluster.kubectl()('rollout', 'status', 'deployment/echo', '--timeout=60s');
@@ -112,13 +112,13 @@ t.test('disk faults replace the leader or crash a member, and clock faults shift
 });
 
 t.test('pods', async (t) => {
-  const podsBefore = await echoPods();
+  const podsBefore = await listEchoPods();
   const output = await cluster.kubelab('chaos', 'inject', 'pod', 'default/app=echo', '--count', '2');
-  const gone = podsBefore.filter((pod) => output.includes(pod.replace('pod/', '')));
-  t.equal(gone.length, 2, output.trim());
+  const deletedPods = podsBefore.filter((pod) => output.includes(pod.replace('pod/', '')));
+  t.equal(deletedPods.length, 2, output.trim());
   await eventually('new pods replace the deleted pods', async () => {
-    const now = await echoPods();
-    return now.length === podsBefore.length && gone.every((pod) => !now.includes(pod));
+    const now = await listEchoPods();
+    return now.length === podsBefore.length && deletedPods.every((pod) => !now.includes(pod));
   });
 });
 

@@ -107,8 +107,8 @@ t.test('create, read, list, replace, delete', async (t) => {
   const secondPage = await coreApi().listNamespacedConfigMap({ namespace, _continue: firstPage.metadata?._continue });
   t.equal(firstPage.items.length, 1);
   t.equal(firstPage.metadata?.remainingItemCount, secondPage.items.length);
-  const gone = await coreApi().deleteNamespacedConfigMap({ namespace, name: 'cm' });
-  t.match(gone, { status: 'Success', details: { name: 'cm', kind: 'configmaps' } });
+  const deleteStatus = await coreApi().deleteNamespacedConfigMap({ namespace, name: 'cm' });
+  t.match(deleteStatus, { status: 'Success', details: { name: 'cm', kind: 'configmaps' } });
 });
 
 t.test('all four kinds of patch', async (t) => {
@@ -160,8 +160,8 @@ t.test('the generic object client finds a resource through discovery', async (t)
 t.test('errors are Status objects with reason, code and causes', async (t) => {
   const body: V1ConfigMap = { metadata: { name: 'twice' } };
   const createdConfigMap = await coreApi().createNamespacedConfigMap({ namespace, body });
-  const exists = await errorResponseOf(coreApi().createNamespacedConfigMap({ namespace, body }));
-  t.match(exists, {
+  const existsError = await errorResponseOf(coreApi().createNamespacedConfigMap({ namespace, body }));
+  t.match(existsError, {
     code: 409,
     status: { reason: 'AlreadyExists', details: { name: 'twice', kind: 'configmaps' } },
   });
@@ -313,7 +313,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
     for (const item of missed.sort((a, b) => version(a) - version(b))) seenNames.push(item.metadata?.name ?? '');
     lastVersion = metadata?.resourceVersion ?? '';
   };
-  const follow = async () => {
+  const watchLoop = async () => {
     while (!stopped) {
       const { expired } = await watchOnce(
         { resourceVersion: lastVersion, allowWatchBookmarks: true, labelSelector },
@@ -332,7 +332,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
       await sleep(20);
     }
   };
-  const following = follow();
+  const watchLoopDone = watchLoop();
   await writeDuringKills('resumed', 30, killApiserverInRound);
   await until('all events are seen', async () => seenNames.length >= 30, { timeoutMs: waitTimeoutMs }).finally(
     () => {
@@ -340,7 +340,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
       watchController?.abort();
     },
   );
-  await following;
+  await watchLoopDone;
   const expectedNames = Array.from({ length: 30 }, (_, index) => `resumed-${index}`);
   t.strictSame(seenNames, expectedNames, 'in order, without gap and without repetition');
   t.ok(disconnects >= 2, 'the watch broke at least twice');
@@ -408,7 +408,7 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
     { timeoutMs: waitTimeoutMs },
   );
   const [stdout, stderr, stdin] = [new PassThrough(), new PassThrough(), new PassThrough()];
-  const [out, err] = [collectText(stdout), collectText(stderr)];
+  const [out, stderrText] = [collectText(stdout), collectText(stderr)];
   const status = await new Promise<V1Status>((resolve, reject) => {
     const command = ['sh', '-c', 'read line; echo "out $line"; echo err >&2; exit 7'];
     new Exec(config).exec(namespace, 'box', 'web', command, stdout, stderr, stdin, false, resolve).catch(reject);
@@ -416,11 +416,11 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
   });
   t.match(status, { status: 'Failure', reason: 'NonZeroExitCode', details: { causes: [{ message: '7' }] } });
   t.equal(out(), 'out in\n');
-  t.equal(err(), 'err\n');
+  t.equal(stderrText(), 'err\n');
 
   const logs = new PassThrough();
   const logText = collectText(logs);
-  const following = await new Log(config).log(namespace, 'box', 'side', logs, { follow: true });
+  const logController = await new Log(config).log(namespace, 'box', 'side', logs, { follow: true });
   await until('the log begins', async () => logText().includes('begin'), { timeoutMs: waitTimeoutMs });
   const [attachOutput, attachInput] = [new PassThrough(), new PassThrough()];
   const attachText = collectText(attachOutput);
@@ -441,12 +441,12 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
     timeoutMs: waitTimeoutMs,
   });
   attachSocket.close();
-  following.abort();
+  logController.abort();
 
-  const forward = new PortForward(config);
+  const portForwarder = new PortForward(config);
   const server = createServer((socket) => {
     socket.on('error', () => undefined);
-    forward.portForward(namespace, 'box', [8080], socket, null, socket).catch(() => socket.destroy());
+    portForwarder.portForward(namespace, 'box', [8080], socket, null, socket).catch(() => socket.destroy());
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const address = server.address();

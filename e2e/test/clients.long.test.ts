@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import t from 'tap';
-import { echoWithoutNodePort, waitTimeoutMs } from '../src/echo.js';
+import { writeClusterIpEcho, waitTimeoutMs } from '../src/echo.js';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { fetchHelmAndKubectl, fetchPrometheus, pythonWithKubernetes } from '../src/foreign-clients.js';
 import { curl } from '../src/http.js';
@@ -76,15 +76,15 @@ t.test('Helm installs, upgrades, rolls back, tests and uninstalls a chart', asyn
   const chartDirectory = join(folder, 'shop');
   const kubectl = cluster.kubectl();
   const replicas = () => kubectl('get', 'deployment', 'shop', '-o=jsonpath={.status.readyReplicas}');
-  const greeting = () => kubectl('get', 'configmap', 'shop', '-o=jsonpath={.data.GREETING}');
+  const getGreeting = () => kubectl('get', 'configmap', 'shop', '-o=jsonpath={.data.GREETING}');
 
   t.match(await helm('install', 'shop', chartDirectory, '--wait', '--timeout=60s'), /STATUS: deployed/);
   t.equal(await replicas(), '1');
   t.match(await helm('test', 'shop', '--timeout=60s'), /Phase: +Succeeded/);
   await helm('upgrade', 'shop', chartDirectory, '--set=replicas=2,greeting=bye', '--wait', '--timeout=60s');
-  t.strictSame([await replicas(), await greeting()], ['2', 'bye']);
+  t.strictSame([await replicas(), await getGreeting()], ['2', 'bye']);
   await helm('rollback', 'shop', '1', '--wait', '--timeout=60s');
-  t.equal(await greeting(), 'hello');
+  t.equal(await getGreeting(), 'hello');
   const history: unknown = JSON.parse(await helm('history', 'shop', '-o', 'json'));
   t.match(history, [{ status: 'superseded' }, { status: 'superseded' }, { status: 'deployed' }]);
   await helm('uninstall', 'shop', '--wait', '--timeout=60s');
@@ -103,7 +103,7 @@ from kubernetes.stream import stream
 
 config.load_kube_config()
 core = client.CoreV1Api()
-utils.create_from_yaml(client.ApiClient(), '${echoWithoutNodePort(folder)}')
+utils.create_from_yaml(client.ApiClient(), '${writeClusterIpEcho(folder)}')
 seen = set()
 for event in watch.Watch().stream(core.list_namespaced_pod, 'default', label_selector='app=echo', timeout_seconds=60):
     pod = event['object']
@@ -150,7 +150,7 @@ t.test(
     const kubectl = cluster.kubectl();
     const kubectlInNamespace = (...args: readonly string[]) => kubectl('-n', 'watched', ...args);
     await kubectl('create', 'namespace', 'watched');
-    await kubectlInNamespace('apply', '-f', echoWithoutNodePort(folder));
+    await kubectlInNamespace('apply', '-f', writeClusterIpEcho(folder));
     await kubectlInNamespace('create', 'ingress', 'echo', '--rule=echo.localhost/=echo:80');
     // For the role `endpointslice`, Prometheus 2.34 needs a version that Kubernetes 1.25 has removed.
     const roles = ['endpoints', 'ingress', 'node', 'pod', 'service'];

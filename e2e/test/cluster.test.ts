@@ -89,7 +89,7 @@ t.test('`kubelab trace` shows the messages between components', async (t) => {
 
 t.test('the state is the same after `kubelab down` and `kubelab up`', async (t) => {
   const kubectl = cluster.kubectl();
-  const digest = async () => {
+  const hashConfigMapUids = async () => {
     const text = await kubectl(
       'get',
       'configmaps',
@@ -98,13 +98,13 @@ t.test('the state is the same after `kubelab down` and `kubelab up`', async (t) 
     );
     return createHash('sha256').update(text).digest('hex');
   };
-  const hashBefore = await digest();
+  const hashBefore = await hashConfigMapUids();
   const uids = new Set((await untilPods(kubectl, 3)).map((pod) => pod.uid));
   const pids = (await cluster.components()).map((component) => component.pid);
   await cluster.down();
   for (const pid of pids) t.throws(() => process.kill(pid ?? 0, 0), 'no process is left');
   await cluster.up();
-  t.equal(await digest(), hashBefore);
+  t.equal(await hashConfigMapUids(), hashBefore);
   t.strictSame(new Set((await untilPods(kubectl, 3)).map((pod) => pod.uid)), uids);
   await until('the Service answers', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,

@@ -16,8 +16,8 @@ await withSession(root, async ({ cluster, observe }) => {
   await t.test('released exit codes, routes, JSON fields and values are unchanged', async (t) => {
     const recorded = recordedFacts('observed.json');
     for (const call of compatibilityCalls.filter(({ isSlow }) => !(isSlow && isBrief))) {
-      const expected = recorded[call.line];
-      t.strictSame(lostFacts(expected, await observe(call, expected)), [], call.line);
+      const expectedFacts = recorded[call.line];
+      t.strictSame(lostFacts(expectedFacts, await observe(call, expectedFacts)), [], call.line);
     }
   });
   await t.test('only the Kubernetes API shows a Secret value that appears in a runtime error', (t) =>
@@ -54,16 +54,16 @@ async function checkRedaction(t: Test, cluster: TestCluster): Promise<void> {
 
 async function checkNamespaces(t: Test, cluster: TestCluster): Promise<void> {
   const kubectl = cluster.kubelab.bind(cluster, 'kubectl');
-  const exitCode = async (line: string) => (await cluster.kubelabResult(...line.split(' '))).code;
+  const exitCodeOf = async (line: string) => (await cluster.kubelabResult(...line.split(' '))).code;
   await kubectl('config', 'set-context', '--current', '--namespace=kube-public');
   for (const line of ['trace service/kubernetes', 'why web', 'services web']) {
     t.match(await cluster.kubelabResult(...line.split(' ')), { code: 0, stderr: /namespace default/ }, line);
   }
-  t.equal(await exitCode('why service/web -n kube-public'), 1, 'an explicit namespace has no fallback');
+  t.equal(await exitCodeOf('why service/web -n kube-public'), 1, 'an explicit namespace has no fallback');
   await kubectl('create', 'service', 'clusterip', 'web', '--tcp=8080');
-  t.equal(await exitCode('services web'), 1, "the context's namespace comes first");
+  t.equal(await exitCodeOf('services web'), 1, "the context's namespace comes first");
   await kubectl('delete', 'service', 'web');
-  const isDeleted = async () => (await exitCode('why service/web')) === 1;
+  const isDeleted = async () => (await exitCodeOf('why service/web')) === 1;
   await t.resolves(
     until('history-0 has the Service', isDeleted, { timeoutMs: 30_000 }),
     "the context's namespace comes first even for a deleted object",

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import t from 'tap';
 import { root } from '../src/cluster.js';
 import { compatibilityCalls } from '../src/compatibility/calls.js';
-import { declaredFacts } from '../src/compatibility/declared.js';
-import { fixtures, jsonFacts, lostFacts, recordedFacts, releaseFolders } from '../src/compatibility/facts.js';
+import { collectDeclaredFacts } from '../src/compatibility/declared.js';
+import { fixturesFolder, jsonFacts, lostFacts, recordedFacts, releaseFolders } from '../src/compatibility/facts.js';
 import { run } from '../src/run.js';
 
 const scratch = mkdtempSync(join(tmpdir(), 'kubelab-compatibility-'));
@@ -26,13 +26,13 @@ function compareTypes({ released, current }: { readonly released: string; readon
     types: [],
     paths,
   };
-  const files = [join(fixtures, 'library-types.ts')];
+  const files = [join(fixturesFolder, 'library-types.ts')];
   writeFileSync(join(scratch, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
   return run(join(root, 'node_modules/.bin/tsc'), ['-p', scratch]);
 }
 
 t.test('released commands, flags, defaults, names and scenario syntax still exist', async (t) => {
-  const currentFacts = await declaredFacts(root);
+  const currentFacts = await collectDeclaredFacts(root);
   for (const [subject, facts] of Object.entries(recordedFacts('declared.json'))) {
     t.strictSame(lostFacts(facts, currentFacts[subject]), [], subject);
   }
@@ -71,8 +71,8 @@ t.test('a renamed or narrowed option is detected, and a new one passes', async (
 
 t.test('removed fields, changed values and changed units are detected, and additions pass', async (t) => {
   const row = { url: 'http://a', text: 'works', timeMs: 1.8e12 };
-  const facts = (rows: readonly object[]) => jsonFacts([rows], { values: /url/ });
-  const lost = (...rows: object[]) => lostFacts(facts([row]), facts(rows));
+  const factsOf = (rows: readonly object[]) => jsonFacts([rows], { values: /url/ });
+  const lost = (...rows: object[]) => lostFacts(factsOf([row]), factsOf(rows));
   t.strictSame(lost({}, { ...row, text: 'is ready', more: 1 }), []);
   t.strictSame(lost({ url: 'tcp://a', timeMs: 5 }), [
     '[].text has one type',
@@ -83,8 +83,8 @@ t.test('removed fields, changed values and changed units are detected, and addit
 });
 
 t.test('a changed duration unit and an array item of the wrong type are detected', async (t) => {
-  const facts = (tookMs: readonly unknown[]) => jsonFacts([{ tookMs }], { scales: { '.tookMs[]': 100 } });
-  const lost = (...tookMs: unknown[]) => lostFacts(facts([1_500, 0]), facts(tookMs));
+  const factsOf = (tookMs: readonly unknown[]) => jsonFacts([{ tookMs }], { scales: { '.tookMs[]': 100 } });
+  const lost = (...tookMs: unknown[]) => lostFacts(factsOf([1_500, 0]), factsOf(tookMs));
   t.strictSame(lost(9_000), []);
   for (const rescaledDuration of [1.5, 2, 1_500_000]) t.strictSame(lost(rescaledDuration), ['.tookMs[] is between 100 and 100000']);
   t.strictSame(lost(1_500, '0'), ['.tookMs[] has one type']);

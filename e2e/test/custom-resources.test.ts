@@ -143,7 +143,7 @@ kind: CronTab
 metadata: { name: tab }
 spec: ${spec}
 `;
-const database = (name: string, spec: string) => `
+const databaseYaml = (name: string, spec: string) => `
 apiVersion: postgres.example.com/v1
 kind: Cluster
 metadata: { name: ${name} }
@@ -165,8 +165,8 @@ t.test('custom resources with kubectl', async (t) => {
       (await kubectl.result(['apply', '-f', '-'], content)).stderr;
 
     await t.test(`CronTab, ${kubectlName}`, async (t) => {
-      const definition = writeManifest('crontabs.yaml', cronTabCrd);
-      await kubectl('apply', '-f', definition);
+      const crdPath = writeManifest('crontabs.yaml', cronTabCrd);
+      await kubectl('apply', '-f', crdPath);
       await kubectl(
         'wait',
         '--for=condition=established',
@@ -215,7 +215,7 @@ t.test('custom resources with kubectl', async (t) => {
         /serverside-applied/,
       );
       t.match(await kubectl('describe', 'ct', 'tab'), /Spec:\n +Cron Spec: +1 \* \* \* \*/);
-      t.match(await kubectl('delete', '-f', definition), /deleted/);
+      t.match(await kubectl('delete', '-f', crdPath), /deleted/);
       t.match(
         (await kubectl.result(['get', 'ct'])).stderr,
         /resource type "ct"|could not find the requested resource/,
@@ -223,8 +223,8 @@ t.test('custom resources with kubectl', async (t) => {
     });
 
     await t.test(`a CRD with CEL validation rules, ${kubectlName}`, async (t) => {
-      const definition = writeManifest('databases.yaml', databaseCrd);
-      await kubectl('apply', '-f', definition);
+      const crdPath = writeManifest('databases.yaml', databaseCrd);
+      await kubectl('apply', '-f', crdPath);
       await kubectl(
         'wait',
         '--for=condition=established',
@@ -233,7 +233,7 @@ t.test('custom resources with kubectl', async (t) => {
       );
       const small = writeManifest(
         'small.yaml',
-        database('small', '{ storage: { size: 1Gi, class: fast }, users: [{ name: app }] }'),
+        databaseYaml('small', '{ storage: { size: 1Gi, class: fast }, users: [{ name: app }] }'),
       );
       await kubectl('apply', '-f', small);
       t.strictSame((await kubectl.json('get', 'pgc', 'small')).at('spec'), {
@@ -267,7 +267,7 @@ t.test('custom resources with kubectl', async (t) => {
           'spec.maintenancePort in body must be of type integer,string: "boolean"',
         ],
       ];
-      for (const [spec, message] of cases) t.match(await getApplyError(database('small', spec)), message);
+      for (const [spec, message] of cases) t.match(await getApplyError(databaseYaml('small', spec)), message);
       t.match(await kubectl('get', 'pgc', '--field-selector=spec.mode=primary', '-o', 'name'), /small/);
       const readyPatch = '{"status":{"conditions":[{"type":"Ready","status":"True"}]}}';
       await kubectl('patch', 'pgc', 'small', '--subresource=status', '--type=merge', '-p', readyPatch);
@@ -292,7 +292,7 @@ t.test('custom resources with kubectl', async (t) => {
         (await kubectl.result(['get', ...getArgs])).stderr.includes('NotFound');
       await until('the owned object is collected', () => isGone('configmap', 'owned'), { timeoutMs: 30_000 });
       await kubectl('create', 'namespace', 'full');
-      const manifest = writeManifest('inside.yaml', database('inside', '{ storage: { size: 1Gi } }'));
+      const manifest = writeManifest('inside.yaml', databaseYaml('inside', '{ storage: { size: 1Gi } }'));
       await kubectl('apply', '-n', 'full', '-f', manifest);
       await kubectl('delete', 'namespace', 'full', '--timeout=30s');
       t.ok(await isGone('namespace', 'full'), 'a namespace with custom resources can be deleted');

@@ -22,9 +22,9 @@ t.setTimeout(1_200_000);
 const site = await serveSite();
 const browser = await launchChromium();
 const page = await browser.newPage({ viewport: screens.laptop, reducedMotion: 'reduce' });
-const errors: string[] = [];
+const pageErrors: string[] = [];
 page.setDefaultTimeout(90_000);
-page.on('pageerror', ({ message }) => errors.push(message));
+page.on('pageerror', ({ message }) => pageErrors.push(message));
 t.teardown(async () => {
   await browser.close();
   site.close();
@@ -162,7 +162,7 @@ t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
   );
   t.ok((await page.locator('.elector-entry-committed').count()) > 0);
   t.strictSame(await layoutProblemsOf('election'), [], 'election');
-  t.strictSame(errors, []);
+  t.strictSame(pageErrors, []);
 });
 
 t.test('the layout check finds each kind of problem', waitOptions, async (t) => {

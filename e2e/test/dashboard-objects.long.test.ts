@@ -201,13 +201,13 @@ t.test(
     await navigate('#/objects/deployments.apps/default/web');
     await page.getByRole('button', { name: 'Edit' }).click();
     const editor = page.getByRole('textbox', { name: /as YAML/ });
-    const edit = async (from: string | RegExp, to: string) =>
+    const replaceInEditor = async (from: string | RegExp, to: string) =>
       editor.fill((await editor.inputValue()).replace(from, to));
-    await edit('replicas: 3', 'replicas: 2\n  unheardOf: 1');
+    await replaceInEditor('replicas: 3', 'replicas: 2\n  unheardOf: 1');
     t.ok(await page.getByRole('button', { name: 'Apply' }).isDisabled(), 'Apply needs a check first');
     await page.getByRole('button', { name: 'Check' }).click();
     t.match(await page.getByRole('alert').textContent(), /unheardOf/, 'an unknown field is reported');
-    await edit('\n  unheardOf: 1', '');
+    await replaceInEditor('\n  unheardOf: 1', '');
     await page.getByRole('button', { name: 'Check' }).click();
     await page.locator('.o-line-added', { hasText: 'replicas: 2' }).waitFor();
     t.equal(await readField('deployment', 'web', 'spec.replicas'), 3, 'checking stores nothing');

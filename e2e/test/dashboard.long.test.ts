@@ -70,8 +70,8 @@ t.test('requests without credentials, with a used link or from other origins are
     body: JSON.stringify({ component: 'etcd-raft-0', method: 'store.txn' }),
   });
   t.equal(store.status, 403, 'methods that no view needs are forbidden');
-  const forged = await fetch(`${origin}/api/v1/pods`, { headers: { cookie: `${cookie}x` } });
-  t.equal(forged.status, 401);
+  const forgedCookieResponse = await fetch(`${origin}/api/v1/pods`, { headers: { cookie: `${cookie}x` } });
+  t.equal(forgedCookieResponse.status, 401);
 });
 
 t.test('the session survives reloads, works in other tabs, and is not sent to other ports', async (t) => {
@@ -183,13 +183,13 @@ t.test('the topology shows components, traffic, and the messages of a link', asy
   await page.getByLabel('Filter messages by kind or key').fill('no such kind');
   await page.waitForSelector('text=No message matches.');
   await page.getByLabel('Close the details').click();
-  const framesDrawn = () =>
+  const countFrames = () =>
     page
       .locator('canvas')
       .evaluate((canvas) => Number('framesDrawn' in canvas ? canvas.framesDrawn : undefined));
-  const framesBefore = await framesDrawn();
+  const framesBefore = await countFrames();
   await t.resolves(
-    until('a new frame is drawn', async () => (await framesDrawn()) > framesBefore, { timeoutMs: waitTimeoutMs }),
+    until('a new frame is drawn', async () => (await countFrames()) > framesBefore, { timeoutMs: waitTimeoutMs }),
   );
 });
 
@@ -270,22 +270,22 @@ t.test('the trace of an apply contains at least four components', async (t) => {
  * it. Some faults need no healing.
  */
 const faultForms: Readonly<
-  Record<string, { readonly typed?: Readonly<Record<string, string>>; readonly healedBy?: string }>
+  Record<string, { readonly typed?: Readonly<Record<string, string>>; readonly healButton?: string }>
 > = {
   Kill: {},
-  Pause: { healedBy: 'Heal' },
-  Stop: { healedBy: 'Heal' },
+  Pause: { healButton: 'Heal' },
+  Stop: { healButton: 'Heal' },
   Restart: {},
-  Partition: { healedBy: 'Heal' },
-  Link: { typed: { Delay: '20' }, healedBy: 'Heal everything' },
-  Disk: { healedBy: 'Heal' },
-  Clock: { healedBy: 'Heal' },
-  Certificate: { healedBy: 'Heal' },
-  DNS: { healedBy: 'Heal' },
+  Partition: { healButton: 'Heal' },
+  Link: { typed: { Delay: '20' }, healButton: 'Heal everything' },
+  Disk: { healButton: 'Heal' },
+  Clock: { healButton: 'Heal' },
+  Certificate: { healButton: 'Heal' },
+  DNS: { healButton: 'Heal' },
   Pods: { typed: { Selector: 'app=victim' } },
-  'Pod partition': { typed: { 'Between these pods': 'app=victim', 'And these': '*' }, healedBy: 'Heal' },
-  'Pod delay': { typed: { 'Between these pods': 'app=victim', 'And these': '*' }, healedBy: 'Heal' },
-  API: { typed: { 'Service account': 'default/default' }, healedBy: 'Heal' },
+  'Pod partition': { typed: { 'Between these pods': 'app=victim', 'And these': '*' }, healButton: 'Heal' },
+  'Pod delay': { typed: { 'Between these pods': 'app=victim', 'And these': '*' }, healButton: 'Heal' },
+  API: { typed: { 'Service account': 'default/default' }, healButton: 'Heal' },
 };
 
 /** These faults need pods with network namespaces. fault-contract.long.test.ts injects them. */
@@ -303,7 +303,7 @@ t.test('the dashboard injects, shows and heals every kind of fault; data stays c
     (await kinds.allTextContents()).sort(),
     [...Object.keys(faultForms), ...containerFaults].sort(),
   );
-  for (const [title, { typed = {}, healedBy }] of Object.entries(faultForms)) {
+  for (const [title, { typed = {}, healButton }] of Object.entries(faultForms)) {
     await kinds.filter({ hasText: new RegExp(`^${title}$`) }).click();
     for (const [label, text] of Object.entries(typed)) await page.getByLabel(label).fill(text);
     const submit = page.locator('.fault-submit');
@@ -311,11 +311,11 @@ t.test('the dashboard injects, shows and heals every kind of fault; data stays c
     await submit.click();
     const [id = ''] = /f\d+/.exec((await confirmation.textContent()) ?? '') ?? [];
     const hasText = `${id} ·`;
-    if (healedBy !== undefined) {
+    if (healButton !== undefined) {
       const activeFault = page.locator('.fault-active', { hasText });
-      const buttonScope = healedBy === 'Heal' ? activeFault : page;
+      const buttonScope = healButton === 'Heal' ? activeFault : page;
       await activeFault.waitFor();
-      await buttonScope.getByRole('button', { name: healedBy }).click();
+      await buttonScope.getByRole('button', { name: healButton }).click();
     }
     await page.locator('.fault-past', { hasText }).locator('.dot-good').waitFor();
   }
@@ -424,14 +424,14 @@ t.test('the dashboard can be killed: its page reconnects, and the user stays sig
 });
 
 t.test('the theme follows the OS and the toggle; the dashboard contacts no other host', async (t) => {
-  const { page, foreign, errors } = currentDashboard();
+  const { page, externalRequests, errors } = currentDashboard();
   const waitForTheme = (theme: 'light' | 'dark') => page.locator(`html[data-theme=${theme}]`).waitFor();
   await waitForTheme('light');
   await page.emulateMedia({ colorScheme: 'dark' });
   await waitForTheme('dark');
   await page.getByRole('button', { name: 'Light', exact: true }).click();
   await waitForTheme('light');
-  t.strictSame(foreign, []);
+  t.strictSame(externalRequests, []);
   t.strictSame(errors, []);
 });
 

@@ -112,11 +112,11 @@ t.test('a drain waits for the disruption budget, and continues when the budget a
   t.match(blockedDrain.stderr, "Cannot evict pod as it would violate the pod's disruption budget");
   t.equal((await nodesOfPods()).length, replicas, 'nothing was evicted');
 
-  const drain = kubectl.result([...drainArgs, '--timeout=90s']);
+  const pendingDrain = kubectl.result([...drainArgs, '--timeout=90s']);
   await kubectl('patch', 'pdb', 'web', '--type=merge', '-p', `{"spec":{"minAvailable":${replicas - 1}}}`);
-  const drained = await drain;
-  t.equal(drained.code, 0, drained.stderr);
-  t.match(drained.stdout, 'node/node-2 drained');
+  const drainResult = await pendingDrain;
+  t.equal(drainResult.code, 0, drainResult.stderr);
+  t.match(drainResult.stdout, 'node/node-2 drained');
   t.notOk((await nodesOfPods()).includes('node-2'));
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
   expectNoFailures(t, load, 'while the node was drained');

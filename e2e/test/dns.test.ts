@@ -30,7 +30,7 @@ const objects = [
   buildService('other', { type: 'ExternalName', externalName: 'echo.default.svc.cluster.local', ports: [] }),
   { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'echo-0', labels }, spec: { containers } },
 ];
-const fullName = (name: string) => `${name}.default.svc.cluster.local`;
+const fqdnOf = (name: string) => `${name}.default.svc.cluster.local`;
 
 /** Returns a resolver that queries the endpoint of the built-in `kube-dns` Service. */
 async function createResolver(): Promise<Resolver> {
@@ -52,20 +52,20 @@ async function createResolver(): Promise<Resolver> {
 
 t.test('Services have A, SRV and PTR records', async (t) => {
   const kubectl = cluster.kubectl();
-  const dns = await createResolver();
+  const resolver = await createResolver();
   const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects });
   t.equal((await kubectl.result(['apply', '-f', '-'], list)).code, 0);
   await kubectl('wait', '--for=condition=Ready', 'pod/echo-0', '--timeout=60s');
   const clusterIp = await kubectl('get', 'service', 'echo', '-o=jsonpath={.spec.clusterIP}');
   const podIp = await kubectl('get', 'pod', 'echo-0', '-o=jsonpath={.status.podIP}');
-  t.strictSame(await dns.resolve4(fullName('echo')), [clusterIp]);
-  t.strictSame(await dns.resolve4(fullName('other')), [clusterIp]);
-  const headlessIps = await until('the endpoint is there', () => dns.resolve4(fullName('each')), waitOptions);
+  t.strictSame(await resolver.resolve4(fqdnOf('echo')), [clusterIp]);
+  t.strictSame(await resolver.resolve4(fqdnOf('other')), [clusterIp]);
+  const headlessIps = await until('the endpoint is there', () => resolver.resolve4(fqdnOf('each')), waitOptions);
   t.strictSame(headlessIps, [podIp]);
-  t.match(await dns.resolveSrv(`_http._tcp.${fullName('echo')}`), [{ name: fullName('echo'), port: 8080 }]);
-  t.strictSame(await dns.reverse(clusterIp), [fullName('echo')]);
-  await t.rejects(dns.resolve4(fullName('nobody')), { code: 'ENOTFOUND' });
-  await t.rejects(dns.resolve6(fullName('echo')), { code: 'ENODATA' });
+  t.match(await resolver.resolveSrv(`_http._tcp.${fqdnOf('echo')}`), [{ name: fqdnOf('echo'), port: 8080 }]);
+  t.strictSame(await resolver.reverse(clusterIp), [fqdnOf('echo')]);
+  await t.rejects(resolver.resolve4(fqdnOf('nobody')), { code: 'ENOTFOUND' });
+  await t.rejects(resolver.resolve6(fqdnOf('echo')), { code: 'ENODATA' });
 });
 
 t.test('a Node.js program in a pod reaches port 80 of a Service by its short name', async (t) => {
@@ -73,10 +73,10 @@ t.test('a Node.js program in a pod reaches port 80 of a Service by its short nam
   const response = await until(
     'the Service answers',
     async () => {
-      const { code: exit, stdout } = await cluster
+      const { code: exitCode, stdout } = await cluster
         .kubectl()
         .result(['exec', 'echo-0', '--', 'node', '-e', script]);
-      return exit === 0 && stdout;
+      return exitCode === 0 && stdout;
     },
     waitOptions,
   );
@@ -84,12 +84,12 @@ t.test('a Node.js program in a pod reaches port 80 of a Service by its short nam
 });
 
 t.test('deleted Services are not found by name', async (t) => {
-  const dns = await createResolver();
+  const resolver = await createResolver();
   await cluster.kubectl()('delete', 'service', 'echo');
   await until(
     'the name is gone',
     () =>
-      dns.resolve4(fullName('echo')).then(
+      resolver.resolve4(fqdnOf('echo')).then(
         () => false,
         (error: NodeJS.ErrnoException) => error.code === 'ENOTFOUND',
       ),

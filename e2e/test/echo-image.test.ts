@@ -20,10 +20,10 @@ t.test('kubelab/echo serves after SIGTERM until requests stop arriving', async (
   await curl(url, 10_000);
 
   let servedMs = performance.now();
-  const endMs = servedMs + 2 * quietMs;
+  const deadlineMs = servedMs + 2 * quietMs;
   server.kill('SIGTERM');
   let failedAfterMs = Number.POSITIVE_INFINITY;
-  while (performance.now() < endMs) {
+  while (performance.now() < deadlineMs) {
     const startedMs = performance.now();
     if ((await curl(url, 10_000).catch(() => undefined)) === undefined) {
       failedAfterMs = performance.now() - servedMs;

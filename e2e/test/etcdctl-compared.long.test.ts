@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { freePorts, memberPki, requireEtcd, type StoreProcess, startEtcd, startMember } from '../src/etcd.js';
+import { findFreePorts, memberPki, requireEtcd, type StoreProcess, startEtcd, startMember } from '../src/etcd.js';
 import { run } from '../src/run.js';
 
 /**
@@ -17,8 +17,8 @@ t.before(async () => {
   await requireEtcd();
   const pki = await memberPki(join(scratch, 'pki'));
   stores = await Promise.all([
-    startMember({ name: 'm', dataDirectory: join(scratch, 'own'), pki, ports: await freePorts() }),
-    startEtcd({ name: 'm', dataDirectory: join(scratch, 'etcd'), pki, ports: await freePorts() }),
+    startMember({ name: 'm', dataDirectory: join(scratch, 'own'), pki, ports: await findFreePorts() }),
+    startEtcd({ name: 'm', dataDirectory: join(scratch, 'etcd'), pki, ports: await findFreePorts() }),
   ]);
 });
 
@@ -52,8 +52,8 @@ async function runCommand(store: StoreProcess, { args, input = '' }: Command): P
     env: store.etcdctl.environment,
     input,
   });
-  const [, granted] = /^lease ([0-9a-f]{16}) granted with/.exec(stdout) ?? [];
-  if (args.includes('grant') && granted !== undefined) leases.set(store, [...leaseIds, granted]);
+  const [, grantedLeaseId] = /^lease ([0-9a-f]{16}) granted with/.exec(stdout) ?? [];
+  if (args.includes('grant') && grantedLeaseId !== undefined) leases.set(store, [...leaseIds, grantedLeaseId]);
   const normalize = (output: string) =>
     (leases.get(store) ?? [])
       .reduce(
@@ -92,10 +92,10 @@ const commandLine = (line: string): Command => ({ args: line.split(' ') });
 
 async function assertSameResults(t: Tap, commands: readonly Command[]): Promise<void> {
   for (const command of commands) {
-    const [kubelab, etcd] = await Promise.all(stores.map((store) => runCommand(store, command)));
+    const [kubelab, etcdResult] = await Promise.all(stores.map((store) => runCommand(store, command)));
     t.strictSame(
       kubelab,
-      etcd,
+      etcdResult,
       `etcdctl ${command.args.join(' ').slice(0, 100)} ${(command.input ?? '').slice(0, 60)}`,
     );
   }

@@ -5,7 +5,7 @@ import t, { type Test } from 'tap';
 import {
   createEtcdctl,
   etcdPeerUrl,
-  freePorts,
+  findFreePorts,
   type MemberOptions,
   memberPki,
   pkiFiles,
@@ -28,7 +28,7 @@ const offlineEtcdctl = createEtcdctl({});
 const runningStores: StoreProcess[] = [];
 
 async function memberOptions(name: string): Promise<MemberOptions> {
-  return { name, dataDirectory: tempPath(name), pki, ports: await freePorts() };
+  return { name, dataDirectory: tempPath(name), pki, ports: await findFreePorts() };
 }
 
 async function stopAtTeardown(starting: Promise<StoreProcess>): Promise<StoreProcess> {
@@ -70,7 +70,7 @@ async function revisionOf({ etcdctl }: StoreProcess): Promise<number> {
 interface TestData {
   readonly lease: string;
   /** A revision after compaction at which the key `changed` still had its first value. */
-  readonly earlier: number;
+  readonly earlierRevision: number;
   readonly revision: number;
   /** Hash of all revisions that are kept. It must be the same in both stores. */
   readonly hash: number;
@@ -96,19 +96,19 @@ async function writeTestData(store: StoreProcess): Promise<TestData> {
   await etcdctl('put', 'gone', 'after');
   await etcdctl('compaction', `${await revisionOf(store)}`, '--physical');
   await etcdctl('put', 'changed', 'first');
-  const earlier = await revisionOf(store);
+  const earlierRevision = await revisionOf(store);
   await etcdctl('put', 'changed', 'second');
   await etcdctl('role', 'add', 'reads');
   await etcdctl('role', 'grant-permission', 'reads', 'readwrite', 'open/', '--prefix=true');
   await etcdctl('user', 'add', 'reader:word');
   await etcdctl('user', 'grant-role', 'reader', 'reads');
-  return { lease, earlier, revision: await revisionOf(store), hash: await hashOf(store) };
+  return { lease, earlierRevision, revision: await revisionOf(store), hash: await hashOf(store) };
 }
 
 async function verifyTestData(
   t: Test,
   store: StoreProcess,
-  { lease, earlier, revision, hash }: TestData,
+  { lease, earlierRevision, revision, hash }: TestData,
 ): Promise<void> {
   const { etcdctl } = store;
   t.equal(await revisionOf(store), revision);
@@ -121,7 +121,7 @@ async function verifyTestData(
     1_000,
   );
   t.equal(await etcdctl('get', 'changed', '--print-value-only'), 'second\n');
-  t.equal(await etcdctl('get', 'changed', `--rev=${earlier}`, '--print-value-only'), 'first\n');
+  t.equal(await etcdctl('get', 'changed', `--rev=${earlierRevision}`, '--print-value-only'), 'first\n');
   t.match((await etcdctl.result('get', 'gone', '--rev=3')).stderr, /has been compacted/);
   t.match(
     await etcdctl('lease', 'timetolive', lease, '--keys'),

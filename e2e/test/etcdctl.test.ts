@@ -35,10 +35,10 @@ interface EndpointStatus {
 
 t.before(async () => {
   await cluster.up();
-  const exports = await cluster.kubelab('env', 'etcdctl');
+  const envScript = await cluster.kubelab('env', 'etcdctl');
   etcdctl = createEtcdctl(
     Object.fromEntries(
-      [...exports.matchAll(/^export (\w+)='?(.*?)'?$/gm)].map(([, name = '', value = '']) => [name, value]),
+      [...envScript.matchAll(/^export (\w+)='?(.*?)'?$/gm)].map(([, name = '', value = '']) => [name, value]),
     ),
   );
 });
@@ -104,11 +104,11 @@ t.test('watch: from a revision, by prefix, with previous values', async (t) => {
   const watch = runInBackground('etcdctl', ['watch', 'w/', '--prefix', `--rev=${revision}`, '--prev-kv'], {
     env: etcdctl.environment,
   });
-  const expected = 'PUT\nw/a\n1\nPUT\nw/a\n1\nw/a\n2\nDELETE\nw/a\n2\nw/a\n\n';
-  await until('all three events are seen', async () => watch.output().stdout.length >= expected.length, {
+  const expectedOutput = 'PUT\nw/a\n1\nPUT\nw/a\n1\nw/a\n2\nDELETE\nw/a\n2\nw/a\n\n';
+  await until('all three events are seen', async () => watch.output().stdout.length >= expectedOutput.length, {
     timeoutMs: 10_000,
   });
-  t.equal(watch.output().stdout, expected);
+  t.equal(watch.output().stdout, expectedOutput);
   await etcdctl('put', 'w/b', 'live');
   await until('a later event is seen', async () => watch.output().stdout.includes('live'), {
     timeoutMs: 10_000,
@@ -131,8 +131,8 @@ t.test('interactive watch: several on one stream, progress, invalid commands', a
 });
 
 t.test('leases: grant, time-to-live, keep-alive, list, revoke', async (t) => {
-  const granted = await etcdctl('lease', 'grant', '600');
-  const id = /^lease ([0-9a-f]+) granted with TTL\(600s\)/.exec(granted)?.[1] ?? '';
+  const grantOutput = await etcdctl('lease', 'grant', '600');
+  const id = /^lease ([0-9a-f]+) granted with TTL\(600s\)/.exec(grantOutput)?.[1] ?? '';
   t.not(id, '');
   await etcdctl('put', 'leased', 'v', `--lease=${id}`);
   t.match(
@@ -273,15 +273,15 @@ t.test('a member is added as a learner, started, promoted and removed', async (t
 
 t.test('lock, elect, make-mirror', async (t) => {
   t.equal((await etcdctl('lock', 'mutex', 'echo', 'held')).trim().split('\n').at(-1), 'held');
-  const elected = etcdctlInBackground('elect', 'office', 'alice');
-  await until('alice is elected', async () => elected.output().stdout.includes('alice'), {
+  const candidate = etcdctlInBackground('elect', 'office', 'alice');
+  await until('alice is elected', async () => candidate.output().stdout.includes('alice'), {
     timeoutMs: 10_000,
   });
   const listening = etcdctlInBackground('elect', '--listen', 'office');
   await until('the listener sees alice', async () => listening.output().stdout.includes('alice'), {
     timeoutMs: 10_000,
   });
-  await Promise.all([elected.stop(), listening.stop()]);
+  await Promise.all([candidate.stop(), listening.stop()]);
   await etcdctl('put', 'from/a', '1');
   const [endpoint = ''] = endpoints();
   const mirror = runInBackground(

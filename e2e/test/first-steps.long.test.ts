@@ -13,7 +13,7 @@ const messagesMax = 60;
 t.setTimeout(900_000);
 const site = await serveSite();
 const browser = await launchChromium();
-const errors: string[] = [];
+const pageErrors: string[] = [];
 t.teardown(async () => {
   await browser.close();
   site.close();
@@ -36,7 +36,7 @@ const watchWorkers = `delete window.SharedWorker;
 async function visit(url: string, width = 1280): Promise<Page> {
   const opened = await browser.newPage({ viewport: { width, height: 720 }, reducedMotion: 'reduce' });
   opened.setDefaultTimeout(90_000);
-  opened.on('pageerror', ({ message }) => errors.push(message));
+  opened.on('pageerror', ({ message }) => pageErrors.push(message));
   await opened.addInitScript(watchWorkers);
   await opened.goto(url);
   return opened;
@@ -142,10 +142,10 @@ t.test('a shared link opens the election at the same message on a small screen',
   t.equal(await otherPage.getByRole('timer').textContent(), await page.getByRole('timer').textContent());
   t.equal(await otherPage.locator('.tab-banner').count(), 0, 'no warning that the run differs');
   t.equal(await otherPage.locator('html').evaluate((html) => html.scrollWidth), 390);
-  const diagram = await otherPage.locator('[data-component=etcd-raft-0]').boundingBox();
+  const diagramBox = await otherPage.locator('[data-component=etcd-raft-0]').boundingBox();
   const slideBox = await otherPage.locator('.slide').boundingBox();
   t.ok(
-    diagram !== null && slideBox !== null && diagram.y + diagram.height < slideBox.y,
+    diagramBox !== null && slideBox !== null && diagramBox.y + diagramBox.height < slideBox.y,
     'the diagram and the text are both visible',
   );
   await otherPage.close();
@@ -219,6 +219,6 @@ t.test(
     t.match(await page.locator('.term-definition').textContent(), /\w+ \w+/);
     const otherPage = await visit(`${site.url}#/?moment=damaged`);
     t.match(await otherPage.getByRole('alert').textContent(), /link/);
-    t.strictSame(errors, []);
+    t.strictSame(pageErrors, []);
   },
 );

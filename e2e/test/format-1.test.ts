@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { missingPrograms, skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { root } from '../src/cluster.js';
-import { freePorts, memberPki, startMember } from '../src/etcd.js';
+import { findFreePorts, memberPki, startMember } from '../src/etcd.js';
 
 skipFileIf(missingPrograms('etcdctl'));
 
@@ -28,7 +28,7 @@ for (const [folder, backend] of [
       startMember({
         name: 'etcd-raft-0',
         dataDirectory,
-        ports: await freePorts(),
+        ports: await findFreePorts(),
         pki: await memberPki(join(scratch, 'pki')),
         initialCluster: 'etcd-raft-0=127.0.0.1:26461',
         flags: ['--backend', backend],

@@ -15,7 +15,7 @@ import { until } from '../src/run.js';
  */
 const cluster = testCluster({ port: 20_443, nodes: 2, config: minimal });
 
-const deployment = (name: string, image: string) => `
+const deploymentYaml = (name: string, image: string) => `
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: ${name} }
@@ -80,7 +80,7 @@ t.test('images from a registry', async (t) => {
     );
 
   await t.test('a Deployment on two nodes fetches its image once', async (t) => {
-    await apply(deployment('web', 'web:1.0'));
+    await apply(deploymentYaml('web', 'web:1.0'));
     await waitForRunningPods('web', 2);
     t.equal(registry.countRequests(/GET .*blobs/), 2, 'one layer, one configuration');
     t.match(registry.requests[0], '?ns=docker.io');
@@ -91,7 +91,7 @@ t.test('images from a registry', async (t) => {
 
   await t.test('busybox is pulled from the registry instead of using the built-in substitute', async (t) => {
     registry.addImage('library/busybox', '1.36', [layer], { config });
-    await apply(deployment('named', 'busybox:1.36'));
+    await apply(deploymentYaml('named', 'busybox:1.36'));
     await waitForRunningPods('named', 2);
     t.match(
       await cluster.kubelab('kubectl', 'get', 'pods', '-o', 'json'),
@@ -102,7 +102,7 @@ t.test('images from a registry', async (t) => {
   await t.test('a private image needs the Secret, which pods get from their service account', async (t) => {
     const auths = { 'registry.example': { username: 'me', password } };
     const stringData = { '.dockerconfigjson': JSON.stringify({ auths }) };
-    await apply(deployment('refused', 'registry.example/team/private'));
+    await apply(deploymentYaml('refused', 'registry.example/team/private'));
     await until('the pull is refused', async () => /ErrImagePull|ImagePullBackOff/.test(await getPodTable()), {
       timeoutMs: 60_000,
     });
@@ -121,7 +121,7 @@ t.test('images from a registry', async (t) => {
     await apply(
       JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [{ ...secret, stringData }, account] }),
     );
-    await apply(deployment('private', 'registry.example/team/private'));
+    await apply(deploymentYaml('private', 'registry.example/team/private'));
     await waitForRunningPods('private', 2);
     const logs = execFileSync('sh', ['-c', 'cat "$1"/logs/*', 'sh', cluster.dataDirectory], {
       encoding: 'latin1',

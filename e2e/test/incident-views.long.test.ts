@@ -22,13 +22,13 @@ t.teardown(() => cluster.remove());
 t.test('`kill`, `chaos report`, `incidents --follow` and a recording show the same election', async (t) => {
   await cluster.up();
   const recorder = cluster.kubelabInBackground('trace', 'record', recording);
-  const follower = cluster.kubelabInBackground('incidents', '--follow');
-  t.teardown(() => Promise.all([recorder.stop(), follower.stop()]));
+  const followCommand = cluster.kubelabInBackground('incidents', '--follow');
+  t.teardown(() => Promise.all([recorder.stop(), followCommand.stop()]));
   await until(
     'the recorder and --follow have started',
     async () =>
       recorder.output().stderr.includes('recording to') &&
-      follower.output().stderr.includes('waiting for the next failure'),
+      followCommand.output().stderr.includes('waiting for the next failure'),
     waitOptions,
   );
   const { name: victim } = await cluster.withRole('etcd-raft', 'leader');
@@ -40,7 +40,7 @@ t.test('`kill`, `chaos report`, `incidents --follow` and a recording show the sa
   for (const part of [`kill ${victim} (`, newLeaderLine, `incident ${id}:`]) t.match(report, part);
   await until(
     '--follow has ended',
-    async () => follower.output().stdout.includes('To see more'),
+    async () => followCommand.output().stdout.includes('To see more'),
     waitOptions,
   );
   await recorder.interrupt();
@@ -85,7 +85,7 @@ t.test('the dashboard shows the timeline, step links, a download and new inciden
   await page.waitForSelector('.story-step');
   await cluster.kubelab('stop', 'dns-0');
   await page.waitForSelector('.story-facts >> text=dns-0 is down');
-  t.strictSame([dashboard.errors, dashboard.foreign], [[], []]);
+  t.strictSame([dashboard.errors, dashboard.externalRequests], [[], []]);
 });
 
 t.test('without history-0, `kill` still reports, and `incidents` says what is wrong', async (t) => {

@@ -104,7 +104,7 @@ interface HttpResult {
   readonly text: string;
 }
 
-function get(host: string, url = '/', headers: IncomingHttpHeaders = {}): Promise<HttpResult> {
+function getThroughIngress(host: string, url = '/', headers: IncomingHttpHeaders = {}): Promise<HttpResult> {
   return new Promise((resolve, reject) => {
     const options = { host: '127.0.0.1', port: ports.http, path: url, headers: { ...headers, host } };
     const clientRequest = request(options, async (response) => {
@@ -117,7 +117,7 @@ function get(host: string, url = '/', headers: IncomingHttpHeaders = {}): Promis
 }
 
 t.test('requests reach the Service of their host, with X-Forwarded headers', async (t) => {
-  const { code, text } = await get('WEB.example.com:80', '/a?b=c', { 'x-forwarded-for': '192.0.2.1' });
+  const { code, text } = await getThroughIngress('WEB.example.com:80', '/a?b=c', { 'x-forwarded-for': '192.0.2.1' });
   t.equal(code, 200);
   const { url, headers } = JSON.parse(text);
   t.equal(url, '/a?b=c');
@@ -126,15 +126,15 @@ t.test('requests reach the Service of their host, with X-Forwarded headers', asy
     'x-forwarded-proto': 'http',
     'x-forwarded-for': '127.0.0.1',
   });
-  t.equal((await get('a.wild.example.com')).code, 200);
+  t.equal((await getThroughIngress('a.wild.example.com')).code, 200);
 });
 
 t.test(
   '404 without a matching rule, 503 without an endpoint; other Ingress classes are ignored',
   async (t) => {
-    t.equal((await get('unknown.example.com')).code, 404);
-    t.equal((await get('web.example.com', '/empty/x')).code, 503);
-    t.equal((await get('other.example.com')).code, 404);
+    t.equal((await getThroughIngress('unknown.example.com')).code, 404);
+    t.equal((await getThroughIngress('web.example.com', '/empty/x')).code, 503);
+    t.equal((await getThroughIngress('other.example.com')).code, 404);
     const status = await cluster.kubectl()('get', 'ingress', 'other', '-o=jsonpath={.status.loadBalancer}');
     t.equal(status, '{}');
   },
@@ -181,7 +181,7 @@ t.test('a TLS Secret that is created later is used for its host', async (t) => {
 
 t.test('WebSockets are forwarded', async (t) => {
   const headers = { host: 'web.example.com', connection: 'Upgrade', upgrade: 'websocket' };
-  const echoed = await new Promise<string>((resolve, reject) => {
+  const echoedText = await new Promise<string>((resolve, reject) => {
     const clientRequest = request({ host: '127.0.0.1', port: ports.http, headers });
     clientRequest.on('upgrade', (_response, socket) => {
       socket.once('data', (data) => {
@@ -193,7 +193,7 @@ t.test('WebSockets are forwarded', async (t) => {
     clientRequest.on('error', reject);
     clientRequest.end();
   });
-  t.equal(echoed, 'hello');
+  t.equal(echoedText, 'hello');
 });
 
 t.test('a LoadBalancer Service is served at its address, and follows changes of its ports', async (t) => {
@@ -232,12 +232,12 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
   const status = JSON.stringify({ status: { phase: 'Running', podIP: '127.0.0.1' } });
   await kubectl('patch', 'pod', 'web', '--subresource=status', `--patch=${status}`);
   const waitForStatus = (statusCode: number) =>
-    until(`the answer is ${statusCode}`, async () => (await get('web.example.com')).code === statusCode, {
+    until(`the answer is ${statusCode}`, async () => (await getThroughIngress('web.example.com')).code === statusCode, {
       timeoutMs: 10_000,
     });
   await apply(policy([]));
   await waitForStatus(502);
-  t.match((await get('web.example.com')).text, /a NetworkPolicy forbids connections from the ingress/);
+  t.match((await getThroughIngress('web.example.com')).text, /a NetworkPolicy forbids connections from the ingress/);
   const controllerPeer = {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
     podSelector: { matchLabels: { 'app.kubernetes.io/name': 'kubelab-ingress' } },
@@ -261,9 +261,9 @@ t.test(
     );
     t.equal(address, await kubectl('get', 'service', 'kubelab-ingress', '-n=kube-system', ip));
     await kubectl('delete', 'ingress', 'web');
-    const gone = async () =>
+    const isServiceDeleted = async () =>
       (await kubectl.result(['get', 'service', 'kubelab-ingress', '-n=kube-system'])).code !== 0;
-    await until('the Service is gone', gone, { timeoutMs: 20_000 });
-    await t.rejects(get('web.example.com'), { code: 'ECONNREFUSED' });
+    await until('the Service is gone', isServiceDeleted, { timeoutMs: 20_000 });
+    await t.rejects(getThroughIngress('web.example.com'), { code: 'ECONNREFUSED' });
   },
 );

@@ -31,23 +31,23 @@ t.test('the cluster starts and serves the example', async (t) => {
   });
 });
 
-const victims: readonly { title: string; find: () => Promise<string> }[] = [
-  { title: 'the Raft leader', find: async () => (await cluster.withRole('etcd-raft', 'leader')).name },
-  { title: 'a follower', find: async () => (await cluster.withRole('etcd-raft', 'follower')).name },
-  { title: 'an apiserver', find: async () => 'apiserver-0' },
-  { title: 'the other apiserver', find: async () => 'apiserver-1' },
-  { title: 'the active scheduler', find: async () => (await cluster.withRole('scheduler', 'active')).name },
+const victims: readonly { title: string; findName: () => Promise<string> }[] = [
+  { title: 'the Raft leader', findName: async () => (await cluster.withRole('etcd-raft', 'leader')).name },
+  { title: 'a follower', findName: async () => (await cluster.withRole('etcd-raft', 'follower')).name },
+  { title: 'an apiserver', findName: async () => 'apiserver-0' },
+  { title: 'the other apiserver', findName: async () => 'apiserver-1' },
+  { title: 'the active scheduler', findName: async () => (await cluster.withRole('scheduler', 'active')).name },
   {
     title: 'the active controller-manager',
-    find: async () => (await cluster.withRole('controller-manager', 'active')).name,
+    findName: async () => (await cluster.withRole('controller-manager', 'active')).name,
   },
-  { title: 'a kube-proxy', find: async () => 'kube-proxy-1' },
-  { title: 'the endpoint', find: async () => 'endpoint-0' },
+  { title: 'a kube-proxy', findName: async () => 'kube-proxy-1' },
+  { title: 'the endpoint', findName: async () => 'endpoint-0' },
 ];
 
-for (const [index, { title, find }] of victims.entries()) {
+for (const [index, { title, findName }] of victims.entries()) {
   t.test(`kill -9 of ${title}: writes and requests continue; no acknowledged write is lost`, async (t) => {
-    const name = await find();
+    const name = await findName();
     const outcome = await underLoad(cluster, `victim-${index}`, () => kill(cluster, name));
     t.strictSame(outcome.lost, []);
     t.comment(

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
-import { echoWithoutNodePort, readyPods, untilPods, waitTimeoutMs } from '../src/echo.js';
+import { writeClusterIpEcho, readyPods, untilPods, waitTimeoutMs } from '../src/echo.js';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { createKubectl, type Kubectl, kubectlsToTest, missingKubectl } from '../src/kubectl.js';
 import { until } from '../src/run.js';
@@ -17,7 +17,7 @@ t.before(() => cluster.up());
 t.teardown(() => cluster.remove());
 
 t.test('kubectl manages the example from start to end', async (t) => {
-  const manifest = echoWithoutNodePort(cluster.directory);
+  const manifest = writeClusterIpEcho(cluster.directory);
   for (const path of kubectlsToTest()) {
     await t.test(path.split('/').at(-1) ?? path, async (t) => {
       const kubectl = cluster.kubectl(path);
@@ -93,8 +93,8 @@ t.test('a token of kubectl create token is valid until its account is deleted', 
   await newest('create', 'serviceaccount', 'passing');
   const passing = withToken((await newest('create', 'token', 'passing')).trim());
   await newest('delete', 'serviceaccount', 'passing');
-  const gone = await passing.result(['get', 'pods']);
-  t.match(gone.stderr, /You must be logged in to the server/);
+  const unauthorizedResult = await passing.result(['get', 'pods']);
+  t.match(unauthorizedResult.stderr, /You must be logged in to the server/);
 });
 
 /** A role and a binding that `kubectl auth reconcile` merges into the existing ones. */
@@ -121,8 +121,8 @@ t.test('all versions of kubectl create, bind, check and reconcile roles', async 
     await kubectl('label', 'clusterrole', 'part', 'acme.com/whole=true');
     const canI = async (...args: readonly string[]) =>
       (await kubectl.result(['auth', 'can-i', ...args])).stdout.trim();
-    const dev = ['--as', 'ann', '--as-group', 'devs'];
-    await until('the role is aggregated', async () => (await canI('get', '/metrics', ...dev)) === 'yes', {
+    const asDeveloper = ['--as', 'ann', '--as-group', 'devs'];
+    await until('the role is aggregated', async () => (await canI('get', '/metrics', ...asDeveloper)) === 'yes', {
       timeoutMs: waitTimeoutMs,
     });
     t.equal(await canI('get', '/metrics', '--as', 'ann'), 'no', title);
@@ -133,7 +133,7 @@ t.test('all versions of kubectl create, bind, check and reconcile roles', async 
       title,
     );
     t.equal(await canI('get', 'pods', '--subresource=log', '--as', 'ann'), 'no', title);
-    t.match(await canI('--list', ...dev), /\[\/metrics\] +\[\] +\[get\]/, title);
+    t.match(await canI('--list', ...asDeveloper), /\[\/metrics\] +\[\] +\[get\]/, title);
     const reconciled = await kubectl.result(['auth', 'reconcile', '-f', '-'], wider);
     t.match(reconciled.stdout, /clusterrole.rbac.authorization.k8s.io\/part reconciled/, title);
     const verbs = await kubectl('get', 'clusterrole', 'part', '-o', 'jsonpath={.rules[*].verbs[*]}');

@@ -3,7 +3,7 @@ import { callComponent, advanceTime, runUntilSettled, shell, startRun, advanceUn
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
 import { mustRunLine, type RunLine } from '../src/course.js';
-import { expectDocumentedResult, expectNoTemporaryGrant, prompt, stepThroughLab } from '../src/labs.js';
+import { expectDocumentedResult, expectNoLabLeftovers, prompt, stepThroughLab } from '../src/labs.js';
 
 /**
  * Tests the labs (guided fault scenarios), their suggested commands and scenario cleanup. They run in virtual
@@ -109,7 +109,7 @@ for (const abortCause of ['an interruption', 'a crash of chaos-0'])
     if (abortCause === 'an interruption') await simulation.apply({ type: 'cancel', of: scenario.id });
     else await mustSucceed('kubelab kill chaos-0');
     await advanceTime(simulation, 12_000);
-    await expectNoTemporaryGrant(t, runCommand);
+    await expectNoLabLeftovers(t, runCommand);
     t.notMatch(await mustSucceed('kubectl get secrets,nodes --show-labels'), /own/);
     t.match(await runCommand(writeScenario('wait: ready', 'expect: writes go on through etcd-raft-0')), {
       code: 0,
@@ -129,7 +129,7 @@ t.test('a scenario gets no temporary grant for objects that belong to others', o
   ] as const)
     t.match(await runCommand(writeScenario(step)), { output });
   await mustSucceed('kubectl get priorityclass mine');
-  await expectNoTemporaryGrant(t, runCommand);
+  await expectNoLabLeftovers(t, runCommand);
 });
 
 /**
@@ -139,18 +139,18 @@ async function runAs(commonName: string, method: string, head: object): Promise<
   const { wire, tls, components } = simulation.cluster.user;
   const identity = { commonName, organizations: ['kubelab:operators'] };
   const addresses = [components['chaos-0'] ?? []].flat();
-  const engine = dialWire(wire, { addresses, tls: { ...tls, identity }, to: 'chaos-0' });
-  const follow = async () => {
+  const engineClient = dialWire(wire, { addresses, tls: { ...tls, identity }, to: 'chaos-0' });
+  const readLastEvent = async () => {
     let lastEvent = '';
-    for await (const event of engine.openStream(method, { head, payload: noBytes }))
+    for await (const event of engineClient.openStream(method, { head, payload: noBytes }))
       lastEvent = JSON.stringify(event.head);
     return lastEvent;
   };
   return runUntilSettled(
     simulation,
-    follow()
+    readLastEvent()
       .catch(String)
-      .finally(() => engine.close()),
+      .finally(() => engineClient.close()),
   );
 }
 

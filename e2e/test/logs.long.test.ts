@@ -64,19 +64,19 @@ t.test('kubelab logs prints all lines of a deleted pod in order', async (t) => {
 });
 
 t.test('--follow loses and repeats nothing when history-0 is killed', async (t) => {
-  const follower = cluster.kubelabInBackground('logs', '-l', 'run=counter', '-f', '--since=1h', '-o', 'raw');
-  t.teardown(() => follower.stop());
-  const printed = () => linesOf(follower.output().stdout);
+  const followCommand = cluster.kubelabInBackground('logs', '-l', 'run=counter', '-f', '--since=1h', '-o', 'raw');
+  t.teardown(() => followCommand.stop());
+  const printed = () => linesOf(followCommand.output().stdout);
   await until('--follow prints', async () => printed().length > 0, waitOptions);
   await cluster.kubelab('kill', 'history-0', '--no-wait');
   const countBefore = printed().length;
   await until('--follow prints again', async () => printed().length > countBefore + 10, waitOptions);
-  await follower.interrupt();
+  await followCommand.interrupt();
   t.strictSame(
     printed(),
     printed().map((_line, index) => String(index + 1)),
   );
-  t.match(follower.output().stderr, /^(-- .*history-0.*\n)*$/);
+  t.match(followCommand.output().stderr, /^(-- .*history-0.*\n)*$/);
 });
 
 t.test('the dashboard shows, searches and follows lines, and selects a period', async (t) => {
@@ -114,9 +114,9 @@ t.test('Prometheus has accepted the configuration, and scrapes every target', as
   const areTargetsUp = async () => {
     const { data } = JSON.parse((await curl(`http://${prometheusAddress}/api/v1/targets`)).body);
     const targets: { health: string; scrapeUrl: string; lastError: string }[] = data.activeTargets;
-    const down = targets.filter(({ health }) => health !== 'up');
-    if (targets.length === targetCount && down.length === 0) return true;
-    throw new Error(down.map(({ scrapeUrl, lastError }) => `${scrapeUrl} ${lastError}`).join('; '));
+    const downTargets = targets.filter(({ health }) => health !== 'up');
+    if (targets.length === targetCount && downTargets.length === 0) return true;
+    throw new Error(downTargets.map(({ scrapeUrl, lastError }) => `${scrapeUrl} ${lastError}`).join('; '));
   };
   await until('all targets are up', areTargetsUp, waitOptions);
   t.ok(targetCount > (await cluster.components()).length, 'there are more targets than components');

@@ -21,7 +21,7 @@ import { root } from '../src/cluster.js';
 import { mustRun, run, until } from '../src/run.js';
 
 const timeoutMs = 120_000;
-const flags = ['--detach', '--nodes', '1', '--dns-upstream', 'none', '--until-exit-of', String(process.pid)];
+const upFlags = ['--detach', '--nodes', '1', '--dns-upstream', 'none', '--until-exit-of', String(process.pid)];
 const missingRequirements = await unmetRequirements(createRealWorld({ host: 'test' }), ['rights', 'user-namespace']);
 
 /**
@@ -31,17 +31,17 @@ const missingRequirements = await unmetRequirements(createRealWorld({ host: 'tes
 async function createMachine(t: Test, ...prefix: readonly string[]) {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-machine-'));
   const dataDirectory = join(directory, 'data');
-  const holder = spawn('unshare', ['--net', '--mount', 'cat'], { stdio: ['pipe', 'pipe', 'inherit'] });
-  holder.stdin.write('\n');
-  await once(holder.stdout, 'data');
-  const enter = ['--target', String(holder.pid), '--net', '--mount', '--'];
+  const namespaceHolder = spawn('unshare', ['--net', '--mount', 'cat'], { stdio: ['pipe', 'pipe', 'inherit'] });
+  namespaceHolder.stdin.write('\n');
+  await once(namespaceHolder.stdout, 'data');
+  const nsenterArgs = ['--target', String(namespaceHolder.pid), '--net', '--mount', '--'];
   const runInside = (...command: readonly string[]) =>
-    mustRun('nsenter', [...enter, ...command], { timeoutMs });
+    mustRun('nsenter', [...nsenterArgs, ...command], { timeoutMs });
   const cliCommand = [...prefix, process.execPath, join(root, 'dist/kubelab.mjs'), '--data', dataDirectory];
-  const kubelab = (...args: readonly string[]) => run('nsenter', [...enter, ...cliCommand, ...args], { timeoutMs });
+  const kubelab = (...args: readonly string[]) => run('nsenter', [...nsenterArgs, ...cliCommand, ...args], { timeoutMs });
   t.teardown(async () => {
     await kubelab('down', '--wipe');
-    holder.stdin.end();
+    namespaceHolder.stdin.end();
     rmSync(directory, { recursive: true, force: true });
   });
   await runInside('ip', 'link', 'set', 'lo', 'up');
@@ -71,7 +71,7 @@ function privilegedTest(name: string, body: (t: Test) => Promise<void>): void {
 privilegedTest("without forwarding, root's cluster has a network of its own, and keeps it", async (t) => {
   const lab = await createMachine(t);
   const { dataDirectory, inside: runInside, kubelab, stored: readClusterConfig } = lab;
-  const firstStart = await kubelab('up', ...flags);
+  const firstStart = await kubelab('up', ...upFlags);
   t.match(firstStart.stderr, /^note: not available here: host access to pod IPs.* doctor' for details/m);
   t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses .*\n.*net\.ipv4\.ip_forward=1/m);
   t.match(readClusterConfig(), { runtime: 'namespace', placement: 'namespaces' });
@@ -87,7 +87,7 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
   t.equal((await kubelab('down')).code, 0);
 
   await runInside('sysctl', '-w', 'net.ipv4.ip_forward=1');
-  t.equal((await kubelab('up', ...flags)).code, 0);
+  t.equal((await kubelab('up', ...upFlags)).code, 0);
   t.match(readClusterConfig(), { placement: 'namespaces' });
   t.equal(selfTestTime(), firstSelfTestTime, 'the cached result of the test container is reused');
   process.kill(Number(readFileSync(join(dataDirectory, 'supervisor.pid'), 'utf8')), 'SIGKILL');
@@ -101,7 +101,7 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
 privilegedTest("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => {
   const lab = await createMachine(t, 'setpriv', '--bounding-set', '-sys_admin');
   const { dataDirectory, kubelab, stored } = lab;
-  t.match((await kubelab('up', ...flags)).stderr, /^note: not available here: host access to pod IPs/m);
+  t.match((await kubelab('up', ...upFlags)).stderr, /^note: not available here: host access to pod IPs/m);
   t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses [\s\S]*SYS_ADMIN/m);
   t.match(stored(), { runtime: 'namespace', placement: 'user-namespace' });
   t.match(await runExample(lab), 'echo-');
@@ -117,10 +117,10 @@ privilegedTest('a runtime that fails is skipped, and doctor prints the reason', 
   mkdirSync(bin);
   writeFileSync(join(bin, 'crun'), '#!/bin/sh\necho "this crun is broken" >&2\nexit 1\n', { mode: 0o755 });
   await inside('mount', '--bind', bin, '/usr/local/sbin');
-  const crunStart = await kubelab('up', ...flags, '--oci-runtime', 'crun');
+  const crunStart = await kubelab('up', ...upFlags, '--oci-runtime', 'crun');
   t.match(crunStart.stderr, /^kubelab: --runtime namespace needs .* crun failed \(.*this crun is broken.*\n$/);
   t.equal(crunStart.code, 1);
-  const started = await kubelab('up', ...flags);
+  const started = await kubelab('up', ...upFlags);
   t.match(started.stderr, /^note: not available here: .*the crun runtime/m);
   t.match((await kubelab('doctor')).stdout, /crun failed \(.*this crun is broken/);
   t.match(stored(), { ociRuntime: /^(runc|built-in)$/ });

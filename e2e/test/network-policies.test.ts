@@ -1,6 +1,6 @@
 import t from 'tap';
 import { testCluster, unreplicated } from '../src/cluster.js';
-import { echoWithoutNodePort, untilPods, waitTimeoutMs } from '../src/echo.js';
+import { writeClusterIpEcho, untilPods, waitTimeoutMs } from '../src/echo.js';
 import { detectClusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 
@@ -40,7 +40,7 @@ const requestScript = `require('node:http')
 t.test('a policy decides which pods reach a Service, and `kubelab why` names the policy', async (t) => {
   await cluster.up();
   const kubectl = cluster.kubectl();
-  await kubectl('apply', '-f', echoWithoutNodePort(cluster.dataDirectory));
+  await kubectl('apply', '-f', writeClusterIpEcho(cluster.dataDirectory));
   await untilPods(kubectl, 3);
   const apply = async (object: object) => {
     await kubectl.applyText(JSON.stringify(object));

@@ -209,10 +209,10 @@ t.test('an ordinary user can run real containers', async (t) => {
     ['127.0.0.1', nodePort],
     [loadBalancerIp, 5300],
   ] as const) {
-    const echoed = await until('the datagram is echoed', () => responseTo('hello', host, port), {
+    const echoedText = await until('the datagram is echoed', () => responseTo('hello', host, port), {
       timeoutMs,
     });
-    t.equal(echoed, 'hello', `UDP at ${host}:${port}`);
+    t.equal(echoedText, 'hello', `UDP at ${host}:${port}`);
   }
   const reason = 'jsonpath={.status.containerStatuses[0].state.terminated.reason}';
   const isFinished = async () => (await kubectl('get', 'pod/hungry', '-o', reason)) || undefined;

@@ -16,7 +16,7 @@ const waitOptions = { timeoutMs: 90_000 };
 const kinds = ['scheduler', 'controller-manager'];
 const builtInInstances = kinds.flatMap((kind) => [`${kind}-0`, `${kind}-1`]);
 const upstream = kinds.map((kind) => `${kind}-2`);
-const example = (name: string) => join(root, 'examples/own', name);
+const examplePath = (name: string) => join(root, 'examples/own', name);
 
 t.setTimeout(600_000);
 t.teardown(() => cluster.remove());
@@ -105,14 +105,14 @@ t.test('the example scheduler and controller work without a Lease', async (t) =>
     '--',
     '--no-such-flag',
   );
-  await cluster.kubelab('add', 'controller-manager', '--program', example('controller.mjs'));
+  await cluster.kubelab('add', 'controller-manager', '--program', examplePath('controller.mjs'));
   t.match(await invalidAddResult, {
     code: 1,
     stderr: /removed again: .*kube-scheduler ended with exit code 1.*no-such-flag/s,
   });
-  await cluster.kubelab('add', 'scheduler', '--program', example('scheduler.mjs'));
+  await cluster.kubelab('add', 'scheduler', '--program', examplePath('scheduler.mjs'));
   for (const kind of kinds) await untilRole(`${kind}-3`, 'serving');
-  await kubectl('apply', '-f', example('pods.yaml'));
+  await kubectl('apply', '-f', examplePath('pods.yaml'));
   await waitForRollout('own');
   // The four earlier pods are spread 2:2 or 1:3. Either way, the two new pods balance the nodes.
   const nodes = (await kubectl.json('get', 'pods')).items().map((pod) => pod.at('spec.nodeName'));

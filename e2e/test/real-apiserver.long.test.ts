@@ -29,7 +29,7 @@ t.teardown(() => controlPlane.stop());
 const waitOptions = { timeoutMs: 60_000 };
 
 /** Returns a line for each single permission, subject and label, so that their grouping does not matter. */
-function factsOf(object: KubeObject): string[] {
+function flattenRbac(object: KubeObject): string[] {
   const {
     metadata,
     rules,
@@ -51,7 +51,7 @@ function factsOf(object: KubeObject): string[] {
     ...Object.entries(metadata.labels ?? {}).map((label) => label.join('=')),
     ...subjects.map(({ kind, namespace = '', name }) => `${kind} ${namespace}/${name}`),
     ...permissions,
-  ].map((fact) => `${metadata.namespace ?? ''}/${metadata.name}: ${fact}`);
+  ].map((line) => `${metadata.namespace ?? ''}/${metadata.name}: ${line}`);
 }
 
 t.test('the default roles and bindings are those of Kubernetes, except kubelab:*', async (t) => {
@@ -64,12 +64,12 @@ t.test('the default roles and bindings are those of Kubernetes, except kubelab:*
   for (const [name, objects] of Object.entries<readonly KubeObject[]>(ours)) {
     const kind = findKind({ group: 'rbac.authorization.k8s.io', version: 'v1', kind: name });
     if (kind === undefined) throw new Error(`no kind ${name}`);
-    const upstreamFacts = new Set((await controlPlane.client.for(kind).list()).items.flatMap(factsOf));
+    const upstreamFacts = new Set((await controlPlane.client.for(kind).list()).items.flatMap(flattenRbac));
     const kubelabFacts = new Set(
-      objects.filter(({ metadata }) => !metadata.name.startsWith('kubelab:')).flatMap(factsOf),
+      objects.filter(({ metadata }) => !metadata.name.startsWith('kubelab:')).flatMap(flattenRbac),
     );
     const missingFrom = (presentLines: Set<string>, expectedLines: Set<string>) =>
-      [...expectedLines].filter((fact) => !presentLines.has(fact));
+      [...expectedLines].filter((line) => !presentLines.has(line));
     t.ok(upstreamFacts.size > 0);
     t.strictSame(
       { missing: missingFrom(kubelabFacts, upstreamFacts), extra: missingFrom(upstreamFacts, kubelabFacts) },

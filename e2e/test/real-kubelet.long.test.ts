@@ -113,7 +113,7 @@ t.test('kubeadm joins with the printed commands', async (t) => {
   node.startKubelet();
   t.match(await node.shell(`${joinSteps.join} --ignore-preflight-errors SystemVerification`), 'has joined');
   // kube-proxy must not change the conntrack limit, which is global to the machine.
-  node.daemon('kube-proxy', `exec ${joinSteps.kubeProxy} --conntrack-max-per-core 0`);
+  node.startDaemon('kube-proxy', `exec ${joinSteps.kubeProxy} --conntrack-max-per-core 0`);
   await Promise.all([serve('real', 'real-1'), serve('own', 'node-1')]);
   await until(
     'both pods are ready',
@@ -145,14 +145,14 @@ t.test('kubeadm makes and lists tokens; a kubelet may renew its certificate', as
 t.test('logs, exec and attach', async (t) => {
   t.equal(await kubectl('logs', 'real'), 'started\n');
   t.match((await kubectl.result(['logs', 'real', '--previous'])).stderr, 'previous terminated container');
-  const following = kubectl.background('logs', '--follow', '--tail=1', 'real');
-  t.teardown(() => following.stop());
-  await until('the log is followed', async () => following.output().stdout === 'started\n', waitOptions);
+  const logFollower = kubectl.background('logs', '--follow', '--tail=1', 'real');
+  t.teardown(() => logFollower.stop());
+  await until('the log is followed', async () => logFollower.output().stdout === 'started\n', waitOptions);
   const attachArgs = ['--kubeconfig', cluster.kubeconfig, 'attach', '-i', 'real'];
   await run(kubectl.path, attachArgs, { input: 'attached\n' });
   await until(
     'the input is in the log',
-    async () => following.output().stdout.includes('attached'),
+    async () => logFollower.output().stdout.includes('attached'),
     waitOptions,
   );
 
@@ -175,10 +175,10 @@ t.test('logs, exec and attach', async (t) => {
 t.test('port-forward and proxies', async (t) => {
   for (const [port, webSockets] of Object.entries({ 18080: 'true', 18081: 'false' })) {
     const env = { KUBECONFIG: cluster.kubeconfig, KUBECTL_PORT_FORWARD_WEBSOCKETS: webSockets };
-    const forward = runInBackground(kubectl.path, ['port-forward', 'real', `${port}:8080`], { env });
-    t.teardown(() => forward.stop());
-    const get = () => mustRun('curl', ['-fsS', '--noproxy', '*', `http://127.0.0.1:${port}/`]);
-    t.equal(await until('the port is forwarded', get, waitOptions), 'real\n', `WebSocket: ${webSockets}`);
+    const portForward = runInBackground(kubectl.path, ['port-forward', 'real', `${port}:8080`], { env });
+    t.teardown(() => portForward.stop());
+    const fetchForwarded = () => mustRun('curl', ['-fsS', '--noproxy', '*', `http://127.0.0.1:${port}/`]);
+    t.equal(await until('the port is forwarded', fetchForwarded, waitOptions), 'real\n', `WebSocket: ${webSockets}`);
   }
   const raw = (path: string) => kubectl('get', '--raw', `/api/v1/${path}`);
   t.equal(await raw('namespaces/default/pods/real:8080/proxy/'), 'real\n');

@@ -4,7 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
-import { echoWithoutNodePort, untilPods } from '../src/echo.js';
+import { writeClusterIpEcho, untilPods } from '../src/echo.js';
 import { namesOf, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 
@@ -12,7 +12,7 @@ const cluster = testCluster({ port: 29_043 });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 90_000, everyMs: 500 };
 const timeout = 240_000;
-const fileOf = (name: string) => join(cluster.dataDirectory, name);
+const dataPathOf = (name: string) => join(cluster.dataDirectory, name);
 let acknowledgedWrites: string[] = [];
 
 t.teardown(() => cluster.remove());
@@ -24,7 +24,7 @@ async function namesOfKind(kind: string): Promise<string[]> {
 }
 
 /** Waits for the result of the consistency checker (`kubelab verdict`), and stops the checker. */
-async function finalVerdictState(): Promise<string> {
+async function finishVerdict(): Promise<string> {
   const { state } = await until(
     'the verdict has decided',
     async () => {
@@ -42,7 +42,7 @@ t.test(
   { timeout },
   async (t) => {
     await cluster.up('--without', 'dashboard,dns');
-    await kubectl('apply', '-f', echoWithoutNodePort(cluster.dataDirectory));
+    await kubectl('apply', '-f', writeClusterIpEcho(cluster.dataDirectory));
     await untilPods(kubectl, 3);
     await cluster.kubelab('verdict', 'start');
     const writes = writeLoad(async (name) => void (await kubectl('create', 'configmap', name)), 'write', 200);
@@ -72,10 +72,10 @@ t.test(
     t.strictSame([members.length, members.filter((name) => leaving.includes(name))], [3, []]);
     t.strictSame([...(await namesOf(kubectl, 'nodes'))], ['node-3', 'node-4']);
     await untilPods(kubectl, 3);
-    t.equal(await finalVerdictState(), 'clean');
+    t.equal(await finishVerdict(), 'clean');
 
     acknowledgedWrites = writes.attempts.filter(({ ok }) => ok).map(({ what }) => what);
-    await cluster.kubelab('backup', fileOf('backup.tar'));
+    await cluster.kubelab('backup', dataPathOf('backup.tar'));
     t.ok(acknowledgedWrites.length > 10, `${acknowledgedWrites.length} writes`);
   },
 );
@@ -87,10 +87,10 @@ t.test(
     const lost = (await namesOfKind('etcd-raft')).slice(0, 2);
     for (const name of lost) {
       await cluster.kubelab('stop', name);
-      rmSync(fileOf(name), { recursive: true });
+      rmSync(dataPathOf(name), { recursive: true });
     }
     t.match((await cluster.kubelabResult('replace', `${lost[0]}`)).stderr, /kubelab .*restore FILE/);
-    await cluster.kubelab('restore', fileOf('backup.tar'), '--yes');
+    await cluster.kubelab('restore', dataPathOf('backup.tar'), '--yes');
     await cluster.untilReady();
     const stored = await namesOf(kubectl, 'configmaps');
     t.strictSame(
@@ -98,7 +98,7 @@ t.test(
       [],
     );
     await cluster.kubelab('verdict', 'start');
-    t.equal(await finalVerdictState(), 'clean');
+    t.equal(await finishVerdict(), 'clean');
   },
 );
 
@@ -129,9 +129,9 @@ t.test(
 
     const [member = ''] = await namesOfKind('etcd-raft');
     await cluster.kubelab('replace', member, '--no-wait');
-    process.kill(Number(readFileSync(fileOf('supervisor.pid'), 'utf8')), 'SIGKILL');
-    writeFileSync(fileOf('cluster.yaml'), 'apiservers: 1\nschedulers: 1\nwithout: [dashboard]\n');
-    await cluster.up('--config', fileOf('cluster.yaml'));
+    process.kill(Number(readFileSync(dataPathOf('supervisor.pid'), 'utf8')), 'SIGKILL');
+    writeFileSync(dataPathOf('cluster.yaml'), 'apiservers: 1\nschedulers: 1\nwithout: [dashboard]\n');
+    await cluster.up('--config', dataPathOf('cluster.yaml'));
     await kubectl('delete', 'poddisruptionbudget', 'echo');
     await until(
       'no change is left',

@@ -127,7 +127,7 @@ t.test(
   '`kubelab why` names the client that bound a pod, and reports a stopped scheduler or cluster',
   { timeout: 120_000 },
   async (t) => {
-    const errorOf = async (...args: string[]) => {
+    const runExpectingError = async (...args: string[]) => {
       const { code, stderr } = await cluster.kubelabResult(...args);
       t.equal(code, 1, args.join(' '));
       return stderr;
@@ -144,9 +144,9 @@ t.test(
       /was bound to node-2 by .*kubectl/.test((await cluster.kubelabResult('why', 'by-hand')).stderr);
     await until('why names the client that bound the pod', reportsBindingClient, waitOptions);
     await cluster.kubelab('stop', 'scheduler');
-    t.match(await errorOf('why', 'by-hand'), /^kubelab: no scheduler runs/);
+    t.match(await runExpectingError('why', 'by-hand'), /^kubelab: no scheduler runs/);
     await cluster.down();
-    t.match(await errorOf('why', 'by-hand'), /^kubelab: no cluster is running here/);
-    t.match(await errorOf('trace', '--limit', '5'), /^kubelab: no cluster is running here/);
+    t.match(await runExpectingError('why', 'by-hand'), /^kubelab: no cluster is running here/);
+    t.match(await runExpectingError('trace', '--limit', '5'), /^kubelab: no cluster is running here/);
   },
 );

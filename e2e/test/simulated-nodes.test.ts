@@ -9,7 +9,7 @@ import { createKubectl, defaultKubectl } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
 const labels = { app: 'db' };
-const database = {
+const databaseContainer = {
   name: 'main',
   image: 'postgres:17',
   ports: [{ name: 'sql', containerPort: 5432 }],
@@ -43,7 +43,7 @@ const cluster = await startCluster({
       replicas: 2,
       serviceName: 'db',
       selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { securityContext, containers: [database] } },
+      template: { metadata: { labels }, spec: { securityContext, containers: [databaseContainer] } },
       volumeClaimTemplates: [pvcTemplate],
     }),
     job('backup'),

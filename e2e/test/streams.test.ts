@@ -87,14 +87,14 @@ t.test('exec: output, errors, input, exit code', async (t) => {
   const sum = createHash('sha256').update(megabyte).digest('hex');
   for (const { name, kubectl } of versions()) {
     const script = 'echo "$COLOUR"; echo bad >&2; exit 7';
-    const finished = await kubectl.result(['exec', ...mainContainer, '--', 'sh', '-c', script]);
-    t.equal(finished.code, 7, `${name}: exit code`);
-    t.equal(finished.stdout, 'green\n');
-    t.equal(finished.stderr, 'bad\ncommand terminated with exit code 7\n');
-    const hashed = await kubectl.result(['exec', '-i', ...mainContainer, '--', 'sha256sum'], megabyte);
-    t.match(hashed.stdout, sum, `${name}: all input and its EOF arrive`);
-    const echoed = await kubectl.result(['exec', '-i', ...mainContainer, '--', 'cat'], megabyte);
-    t.equal(echoed.stdout, megabyte, `${name}: all of the output`);
+    const result = await kubectl.result(['exec', ...mainContainer, '--', 'sh', '-c', script]);
+    t.equal(result.code, 7, `${name}: exit code`);
+    t.equal(result.stdout, 'green\n');
+    t.equal(result.stderr, 'bad\ncommand terminated with exit code 7\n');
+    const hashResult = await kubectl.result(['exec', '-i', ...mainContainer, '--', 'sha256sum'], megabyte);
+    t.match(hashResult.stdout, sum, `${name}: all input and its EOF arrive`);
+    const catResult = await kubectl.result(['exec', '-i', ...mainContainer, '--', 'cat'], megabyte);
+    t.equal(catResult.stdout, megabyte, `${name}: all of the output`);
     const devFileResult = await kubectl.result(
       ['exec', '-i', ...mainContainer, '--', 'sh', '-c', 'cat /dev/stdin >/dev/stderr'],
       'x',
@@ -177,11 +177,11 @@ t.test('port-forward: several connections at a time, and a port without a listen
   const skip = missingKubectl();
   if (skip !== undefined) return void t.pass(t.name, { skip });
   for (const { name, kubectl } of versions()) {
-    const forward = kubectl.background('port-forward', 'pod/box', ':8080', ':9');
+    const portForward = kubectl.background('port-forward', 'pod/box', ':8080', ':9');
     const ports = await until(
       `${name} listens`,
       async () => {
-        const portMatches = [...forward.output().stdout.matchAll(/127\.0\.0\.1:(\d+) -> (\d+)/g)];
+        const portMatches = [...portForward.output().stdout.matchAll(/127\.0\.0\.1:(\d+) -> (\d+)/g)];
         return portMatches.length === 2 && new Map(portMatches.map(([, local, remote]) => [remote, local]));
       },
       { timeoutMs: waitTimeoutMs },
@@ -193,10 +193,10 @@ t.test('port-forward: several connections at a time, and a port without a listen
       name,
     );
     await curl(`http://127.0.0.1:${ports.get('9')}/`).catch(() => undefined);
-    await until(`${name} reports an error`, async () => /connection refused/.test(forward.output().stderr), {
+    await until(`${name} reports an error`, async () => /connection refused/.test(portForward.output().stderr), {
       timeoutMs: waitTimeoutMs,
     });
-    await forward.stop();
+    await portForward.stop();
   }
 });
 

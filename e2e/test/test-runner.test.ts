@@ -142,8 +142,8 @@ t.test('Ctrl-C stops a test, its child and its detached child, and starts no oth
 });
 
 t.test("tap's command line runs a TypeScript test, and reports failures", async (t) => {
-  const failing = join(t.testdir({ 'a.mjs': "import t from 'tap'; t.fail('planted');" }), 'a.mjs');
-  const args = ['--reporter=tap', 'packages/api/test/values/quantity.test.ts', failing];
+  const failingTestPath = join(t.testdir({ 'a.mjs': "import t from 'tap'; t.fail('planted');" }), 'a.mjs');
+  const args = ['--reporter=tap', 'packages/api/test/values/quantity.test.ts', failingTestPath];
   const { code, stdout } = await run(join(root, 'node_modules/.bin/tap'), args, {
     cwd: root,
     timeoutMs: 180_000,

@@ -207,14 +207,14 @@ t.test('the details of a failing pod show the reason', async (t) => {
 t.test('a click on a pod offers its faults', async (t) => {
   await open('#/');
   await page.locator('.pod-ready[aria-label^=mover-]').click();
-  const faults = page.getByRole('region', { name: 'Faults' });
-  await faults.getByRole('button', { name: 'Pause' }).click();
-  await faults.getByText(/: done/).waitFor();
-  t.match(await faults.locator('.actions-fault').textContent(), 'pause pod/default/mover-');
-  await faults.getByRole('button', { name: 'Heal' }).click();
-  await faults.locator('.actions-fault').waitFor({ state: 'detached' });
-  await faults.getByRole('button', { name: 'Isolate' }).click();
-  t.match(await faults.getByText(/Refused/).textContent(), '--runtime namespace');
+  const faultPanel = page.getByRole('region', { name: 'Faults' });
+  await faultPanel.getByRole('button', { name: 'Pause' }).click();
+  await faultPanel.getByText(/: done/).waitFor();
+  t.match(await faultPanel.locator('.actions-fault').textContent(), 'pause pod/default/mover-');
+  await faultPanel.getByRole('button', { name: 'Heal' }).click();
+  await faultPanel.locator('.actions-fault').waitFor({ state: 'detached' });
+  await faultPanel.getByRole('button', { name: 'Isolate' }).click();
+  t.match(await faultPanel.getByText(/Refused/).textContent(), '--runtime namespace');
 });
 
 t.test('without a quorum or apiservers, the dashboard shows the last known state', async (t) => {

@@ -128,17 +128,17 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
   );
   checkConnected(t, spans);
   const txn = spans.find(({ name }) => name === 'store txn');
-  const durable = spans.filter(
+  const fsyncSpans = spans.filter(
     (span) => span.name === 'raft append+fsync' && span.parentSpanId === txn?.spanId,
   );
-  t.equal(new Set(durable.map(({ instance }) => instance)).size, 3, 'each member reports its own fsync');
+  t.equal(new Set(fsyncSpans.map(({ instance }) => instance)).size, 3, 'each member reports its own fsync');
   const schedulingSpan = spans.find(({ name }) => name === 'scheduling cycle');
   const timings = Object.keys(schedulingSpan?.attributes ?? {}).filter((name) => name.startsWith('scheduler.plugin.'));
   t.ok(timings.includes('scheduler.plugin.NodeResourcesFit/filter_ms'), 'plugins are timed');
 
   // A reconciliation has one parent even if several events caused it, so the path to the last revision
   // varies. The path always begins with the apply, and --all prints the remaining spans.
-  const expected = [
+  const expectedPatterns = [
     /^ +\d+ {2}[\d:.]{12} {2}kubelab-trace .*created\n +apiserver-\d: PATCH deployments by kubernetes-admin\n/m,
     /status\.readyReplicas = 1/,
     /controller-manager-\d: reconcile deployment, after replicasets default\/calm-\S+ changed/,
@@ -148,7 +148,7 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
   ];
   const isComplete = async (): Promise<boolean> => {
     const text = await cluster.kubelab('trace', 'deployment/calm', '--all');
-    const unmatchedPattern = expected.find((pattern) => !pattern.test(text));
+    const unmatchedPattern = expectedPatterns.find((pattern) => !pattern.test(text));
     if (unmatchedPattern !== undefined) throw new Error(`no match for ${unmatchedPattern} in\n${text}`);
     return true;
   };
@@ -186,7 +186,7 @@ t.test('a write during the kill of the Raft leader', { timeout: 240_000 }, async
 });
 
 t.test('messages are shown live; without a match, a hint lists the existing traffic', async (t) => {
-  const follow = cluster.kubelabInBackground(
+  const matchingTrace = cluster.kubelabInBackground(
     'trace',
     '--follow',
     '--from',
@@ -204,13 +204,13 @@ t.test('messages are shown live; without a match, a hint lists the existing traf
     '--kind',
     'AppendEntries',
   );
-  await until('an entry is sent', async () => /AppendEntries/.test(follow.output().stdout), {
+  await until('an entry is sent', async () => /AppendEntries/.test(matchingTrace.output().stdout), {
     timeoutMs: 60_000,
   });
   const hint = /no message matches yet; AppendEntries is sent here: etcd-raft > etcd-raft/;
   await until('the hint', async () => hint.test(unmatched.output().stderr), { timeoutMs: 60_000 });
-  await Promise.all([follow.interrupt(), unmatched.interrupt()]);
-  t.match(follow.output().stdout, /^[\d:.]{12} {2}etcd-raft-\d > etcd-raft-\d +AppendEntries/);
+  await Promise.all([matchingTrace.interrupt(), unmatched.interrupt()]);
+  t.match(matchingTrace.output().stdout, /^[\d:.]{12} {2}etcd-raft-\d > etcd-raft-\d +AppendEntries/);
   t.equal(unmatched.output().stdout, '');
 });
 
@@ -266,8 +266,8 @@ t.test('a session can be recorded and replayed', { timeout: 240_000 }, async (t)
   t.match(replayed, /-- etcd-raft-\d is leader in term \d/);
   t.match(replayed, /-- scheduler-\d is running, active/);
   t.match(replayed, / apiserver-\d > etcd-raft-\d +store\.txn /);
-  const filtered = await cluster.kubelab('trace', 'replay', path, '--speed', 'max', '--from', 'scheduler');
-  t.ok(filtered.split('\n').every((line) => line === '' || / scheduler-\d > /.test(line)));
+  const filteredOutput = await cluster.kubelab('trace', 'replay', path, '--speed', 'max', '--from', 'scheduler');
+  t.ok(filteredOutput.split('\n').every((line) => line === '' || / scheduler-\d > /.test(line)));
 });
 
 t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_000 }, async (t) => {

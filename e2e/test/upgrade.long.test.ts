@@ -15,8 +15,8 @@ const applyArgs = ['apply', '--server-side', '--validate=false', '-f'];
 
 t.teardown(() => cluster.remove());
 await mustRun('tar', ['xzf', join(released, 'data.tar.gz'), '--no-same-owner', '-C', cluster.dataDirectory]);
-const flags = ['--timings=kubernetes', `--audit-policy-file=${join(root, 'examples/audit/policy.yaml')}`];
-await cluster.up(...flags);
+const upFlags = ['--timings=kubernetes', `--audit-policy-file=${join(root, 'examples/audit/policy.yaml')}`];
+await cluster.up(...upFlags);
 
 const readField = (target: string, path: string) => kubectl('get', target, `-o=jsonpath={${path}}`);
 const readAuditLines = () =>
@@ -94,7 +94,7 @@ t.test(
   { timeout: 120_000 },
   async (t) => {
     await cluster.down();
-    await cluster.up('--kubernetes-version=1.37', ...flags);
+    await cluster.up('--kubernetes-version=1.37', ...upFlags);
     t.match(JSON.parse(await kubectl('get', '--raw', '/version')), { minor: '37' });
     await expectNoRollout(t, 3);
   },

@@ -87,9 +87,9 @@ t.test(
     t.ok(existsSync(diagramPath));
     t.equal(readFileSync(diagramPath, 'utf8'), html);
 
-    const finished = await cluster.kubelabResult('verdict', 'stop', '--picture', diagramPath);
-    t.match(finished.stdout, /^verdict: violated\n/, 'the verdict stays violated');
-    t.match(finished.stdout, /NOT linearizable/);
-    t.equal(finished.code, 1);
+    const stopResult = await cluster.kubelabResult('verdict', 'stop', '--picture', diagramPath);
+    t.match(stopResult.stdout, /^verdict: violated\n/, 'the verdict stays violated');
+    t.match(stopResult.stdout, /NOT linearizable/);
+    t.equal(stopResult.code, 1);
   },
 );

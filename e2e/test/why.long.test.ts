@@ -11,7 +11,7 @@ const apply = (apiVersion: string, kind: string, name: string, spec: object) =>
   cluster
     .kubectl()
     .applyText(JSON.stringify({ apiVersion, kind, metadata: { name, labels: { app: name } }, spec }));
-const expose = (name: string) =>
+const exposeService = (name: string) =>
   apply('v1', 'Service', name, { selector: { app: name }, ports: [{ port: 8_000, targetPort: 8_080 }] });
 const podSpec = (script: string, containerFields: object = {}) => ({
   terminationGracePeriodSeconds: 0,
@@ -34,13 +34,13 @@ async function untilWhy(question: string, expected: RegExp): Promise<number> {
 }
 
 async function untilIncident(subject: string, state: IncidentSummary['state']): Promise<string> {
-  const find = async () => {
+  const findIncident = async () => {
     const incidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
     const latestIncident = incidents.findLast((incident) => incident.subjects.includes(subject) && incident.state === state);
     if (latestIncident === undefined) throw new Error(await cluster.kubelab('incidents'));
     return latestIncident;
   };
-  const { id } = await until(`the incident of ${subject} is ${state}`, find, waitOptions);
+  const { id } = await until(`the incident of ${subject} is ${state}`, findIncident, waitOptions);
   return cluster.kubelab('incidents', `${id}`, '-o', 'json');
 }
 
@@ -51,7 +51,7 @@ t.test('a port that is served but not declared is not reported as a problem', { 
   const labels = { app: 'web' };
   const template = { metadata: { labels }, spec: podSpec(server, { ports: [{ containerPort: 9_090 }] }) };
   await apply('apps/v1', 'Deployment', 'web', { selector: { matchLabels: labels }, template });
-  await expose('web');
+  await exposeService('web');
   t.equal(await untilWhy('service/web', /has 1 ready endpoint/), 0);
 });
 
@@ -115,7 +115,7 @@ t.test('the eviction of the only pod is an incident', async (t) => {
     volumes,
     ...podSpec(server, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
   });
-  await expose('full');
+  await exposeService('full');
   await untilWhy('service/full', /has 1 ready endpoint/);
   await kubectl("exec full -- node -e fs.writeFileSync('/data/file',Buffer.alloc(3e6,1))");
   t.match(await untilIncident('service/default/full', 'ongoing'), 'was evicted');

@@ -31,7 +31,7 @@ export interface Guest {
   stop(): Promise<void>;
 }
 
-async function fetchGuest(): Promise<string> {
+async function fetchGuestRoot(): Promise<string> {
   const recipe = join(scriptsFolder, 'build-guest.sh');
   const hash = createHash('sha256').update(readFileSync(recipe)).digest('hex').slice(0, 12);
   const cacheDirectory = await ensureCached(`vm-guest-${hash}`, async (directory) => {
@@ -68,11 +68,11 @@ async function writeFiles(overlayFolder: string, image: string): Promise<void> {
  * kubelab image in the host's Docker engine.
  */
 export async function bootGuest({ work, image }: { work: string; image: string }): Promise<Guest> {
-  const [debian] = await Promise.all([fetchGuest(), writeFiles(join(work, 'files'), image)]);
+  const [debianRoot] = await Promise.all([fetchGuestRoot(), writeFiles(join(work, 'files'), image)]);
   mkdirSync(join(work, 'shared'));
   const consoleLog = join(work, 'console.log');
   const bootScript = 'exec bash "$0" "$1" "$2" >"$3" 2>&1';
-  const machine = runInBackground('sh', ['-c', bootScript, join(scriptsFolder, 'boot.sh'), debian, work, consoleLog]);
+  const machine = runInBackground('sh', ['-c', bootScript, join(scriptsFolder, 'boot.sh'), debianRoot, work, consoleLog]);
   const readIfExists = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
   let jobs = 0;
   return {
@@ -86,8 +86,8 @@ export async function bootGuest({ work, image }: { work: string; image: string }
         const job = join(work, `shared/${jobs}.${user}`);
         writeFileSync(job, ['set -e -o pipefail', `cd ${guestCheckout}`, prelude, script].join('\n'));
         renameSync(job, `${job}.job`);
-        const exitCode = async () => readIfExists(`${job}.code`).trim() || undefined;
-        const code = await until('the script exits', exitCode, waitOptions).catch(
+        const readExitCode = async () => readIfExists(`${job}.code`).trim() || undefined;
+        const code = await until('the script exits', readExitCode, waitOptions).catch(
           () => `a timeout. The console shows:\n${readIfExists(consoleLog).slice(-3_000)}`,
         );
         if (code !== '0') throw new Error(`${script}\nfailed with ${code}\n${readIfExists(`${job}.out`)}`);

@@ -24,7 +24,7 @@ const webService = {
   metadata: { name: 'web' },
   spec: { type: 'NodePort', selector: { app: 'web' }, ports: [{ port: 8080, nodePort: 30080 }] },
 };
-const fetchWeb = `node -e "fetch('http://127.0.0.1:30080/').then((r) => r.text()).then(console.log)"`;
+const fetchWebScript = `node -e "fetch('http://127.0.0.1:30080/').then((r) => r.text()).then(console.log)"`;
 
 /** Starts pods from an image, and checks their network, privileges, limits and CPU shares. */
 export async function checkPods(t: Test, shell: Shell): Promise<void> {
@@ -44,7 +44,7 @@ export async function checkPods(t: Test, shell: Shell): Promise<void> {
     `${waitForPhaseScript('Succeeded', 'privileged')}; ${waitForPhaseScript('Failed', 'greedy')}; ${waitForPhaseScript('Running', 'web')}`,
   );
   t.match(await shell('kubectl get pod greedy'), 'OOMKilled');
-  t.equal(await shell(fetchWeb), 'hello\n\n', 'the NodePort responds');
+  t.equal(await shell(fetchWebScript), 'hello\n\n', 'the NodePort responds');
   const cgroupValues = await shell('kubectl exec web -- cat /proc/self/cgroup /sys/fs/cgroup/{memory,cpu}.max');
   t.equal(cgroupValues, `0::/\n${64 * 2 ** 20}\n50000 100000\n`, 'a pod reads its own limits');
   await checkCpu(t, shell);

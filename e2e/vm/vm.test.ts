@@ -48,8 +48,8 @@ async function testRootfulDocker(t: Test): Promise<void> {
 }
 
 async function rootless(t: Test): Promise<void> {
-  const engine = 'export DOCKER_HOST=unix://$XDG_RUNTIME_DIR/docker.sock';
-  const shell = guest.shell('ann', `${engine}\n${shellPrelude('./.kubelab-rootless')}`);
+  const exportDockerHost = 'export DOCKER_HOST=unix://$XDG_RUNTIME_DIR/docker.sock';
+  const shell = guest.shell('ann', `${exportDockerHost}\n${shellPrelude('./.kubelab-rootless')}`);
   await shell(`systemd-run --user --unit docker -p Delegate=yes -p Type=notify -p NotifyAccess=all \\
     -E PATH=/usr/sbin:/usr/bin /usr/share/docker.io/contrib/dockerd-rootless.sh`);
   t.match(await shell('docker info --format "{{.SecurityOptions}}"'), 'rootless');

@@ -57,7 +57,7 @@ export class Arguments {
   }
 
   #validateValue(name: string, placeholder: string): void {
-    if (placeholder === '') this.has(name);
+    if (placeholder === '') this.isEnabled(name);
     else if (placeholder === '=DURATION') this.durationMs(name);
     else if (/^=(COUNT|NUMBER|SECONDS|LINES|PERCENT)$/.test(placeholder)) this.integer(name);
   }
@@ -84,7 +84,7 @@ export class Arguments {
   }
 
   /** Returns the value of a boolean flag. */
-  has(name: string, fallback = false): boolean {
+  isEnabled(name: string, fallback = false): boolean {
     const value = this.allValues(name).at(-1) ?? String(fallback);
     if (!/^(t|true|1|f|false|0)$/i.test(value)) throw this.#invalid(name, 'true or false');
     return /^[t1]/i.test(value);

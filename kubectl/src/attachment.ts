@@ -32,7 +32,7 @@ export async function waitForContainer(
 }
 
 export async function attachTo(session: Session, pod: Pod, container: string): Promise<void> {
-  if (!session.args.has('quiet')) session.warn("If you don't see a command prompt, try pressing enter.");
+  if (!session.args.isEnabled('quiet')) session.warn("If you don't see a command prompt, try pressing enter.");
   await execOrAttach(session, pod, [], container);
 }
 
@@ -55,7 +55,7 @@ export async function followContainer(session: Session, pod: Pod, name: string):
       context.terminal.write(bytes);
   };
   // Without --stdin, stream the log, because attaching would miss the container's earlier output.
-  if (terminationOf(status) !== undefined || !args.has('stdin')) return printLog();
+  if (terminationOf(status) !== undefined || !args.isEnabled('stdin')) return printLog();
   await attachTo(session, pod, name).catch((error: unknown) => {
     if (!(error instanceof ApiError || error instanceof KubectlError)) throw error;
     session.warn(

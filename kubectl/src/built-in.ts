@@ -48,14 +48,14 @@ async function runCommand(context: ContextWithVerbs, raw: readonly string[], err
   const isUnknown = words.length > 1 && verbs.some(({ name }) => name.startsWith(`${verb?.name} `));
   if (verb === undefined || isUnknown) {
     const isGroup = verbs.some((candidate) => titleOf(candidate).startsWith(`${words.join(' ')} `));
-    if (words.length === 0 || isGroup) return context.terminal.print(help(context, words.join(' ')));
+    if (words.length === 0 || isGroup) return context.terminal.print(formatCommandList(context, words.join(' ')));
     if (words[0] === 'options') return context.terminal.print(['Global flags:', ...commonFlags].join('\n  '));
     throw unknownCommand(context, words);
   }
   const unknownFlagHint = `'${programName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${stockKubectlHint(context)}`;
   const verbArgs = words.slice(verb.name.split(' ').length);
   const args = new Arguments([...verbArgs, ...remainingArgs], [...verb.flags, ...commonFlags], unknownFlagHint);
-  if (wantsHelp || args.has('help')) return context.terminal.print(helpFor(context, verb));
+  if (wantsHelp || args.isEnabled('help')) return context.terminal.print(formatVerbHelp(context, verb));
   // For a verb that runs no command, `--` only ends the flags.
   if (!/-- [A-Z]/.test(verb.usage)) args.positionals.push(...args.command.splice(0));
   await resolveTemplate(context, args);
@@ -97,7 +97,7 @@ function unknownCommand(context: ContextWithVerbs, [commandName, subcommandName]
   );
 }
 
-function help(context: ContextWithVerbs, group: string): string {
+function formatCommandList(context: ContextWithVerbs, group: string): string {
   const rows = context.verbs
     .filter(({ name }) => name.startsWith(group))
     .map((verb) => [`  ${titleOf(verb)}`, verb.usage]);
@@ -111,7 +111,7 @@ function help(context: ContextWithVerbs, group: string): string {
   ].join('\n');
 }
 
-function helpFor(context: ContextWithVerbs, verb: Verb): string {
+function formatVerbHelp(context: ContextWithVerbs, verb: Verb): string {
   const related = context.verbs.filter((candidate) => candidate === verb || candidate.name.startsWith(`${verb.name} `));
   const usages = related.map((candidate) =>
     `  ${programName(context)} ${titleOf(candidate)} ${candidate.usage}`.trimEnd(),

@@ -31,7 +31,7 @@ export async function changeContainers(
   const pattern = new RegExp(`^${globParts.map((part) => part.replace(/\W/g, '\\$&')).join('.*')}$`);
   const selectedObjects = await readSelectedObjects(session, { objectArgs });
   if (session.errors.length > 0) return;
-  await session.each(selectedObjects, async (target) => {
+  await session.tryEach(selectedObjects, async (target) => {
     const { kind, object } = target;
     const desired = deepClone(session.recorded(object));
     const { containers, initContainers } = podSpecOf({ kind, object: desired });
@@ -39,7 +39,7 @@ export async function changeContainers(
       [...containers, ...initContainers].filter(({ name }) => pattern.test(name)),
       { kind, object: desired },
     );
-    const { type, patch } = threeWayPatch(kind, { earlier: object, desired, live: object }) ?? {};
+    const { type, patch } = threeWayPatch(kind, { original: object, desired, live: object }) ?? {};
     if (type === undefined) return;
     session.report(
       session.dryRun === 'client'

@@ -27,7 +27,7 @@ export async function deleteAll(
     jsonText({ ...options, dryRun: session.dryRun === 'none' ? undefined : ['All'] }),
   );
   const terminating: ObjectWithKind[] = [];
-  await session.each(targets, async ({ kind, namespace, name, manifest }) => {
+  await session.tryEach(targets, async ({ kind, namespace, name, manifest }) => {
     if (session.dryRun !== 'client') {
       const response = await session
         .send({ method: 'DELETE', path: objectPath(kind, namespace, name), body })

@@ -96,17 +96,17 @@ function openWebSocket(server: Server, stdio: Stdio, stream: StreamRequest): Pro
 function sendInput(socket: WebSocket, stdio: Stdio, { stdin: hasStdin, tty }: StreamRequest): () => void {
   if (!hasStdin) return () => undefined;
   const { stdin, stdout } = stdio;
-  const framed = (channel: number, bytes: Uint8Array) => Buffer.concat([Uint8Array.of(channel), bytes]);
+  const encodeFrame = (channel: number, bytes: Uint8Array) => Buffer.concat([Uint8Array.of(channel), bytes]);
   const setRaw = (isRaw: boolean) => tty && stdin instanceof ReadStream && stdin.setRawMode(isRaw);
   const resize = () => {
     if (!tty || !(stdout instanceof WriteStream)) return;
     socket.send(
-      framed(channels.resize, Buffer.from(JSON.stringify({ Width: stdout.columns, Height: stdout.rows }))),
+      encodeFrame(channels.resize, Buffer.from(JSON.stringify({ Width: stdout.columns, Height: stdout.rows }))),
     );
   };
   const forwardInput = (bytes: Buffer) => {
     stdin.pause();
-    socket.send(framed(channels.stdin, bytes), (error) => error || stdin.resume());
+    socket.send(encodeFrame(channels.stdin, bytes), (error) => error || stdin.resume());
   };
   const sendEof = () => socket.send(Uint8Array.of(closeChannel, channels.stdin));
   setRaw(true);

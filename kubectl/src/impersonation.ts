@@ -13,10 +13,10 @@ export function impersonationOf(args: Arguments): Record<string, string[]> {
 }
 
 export function withHeaders(transport: ApiTransport, headers: ApiRequest['headers']): ApiTransport {
-  const extended = (request: ApiRequest) => ({ ...request, headers: { ...request.headers, ...headers } });
+  const addHeaders = (request: ApiRequest) => ({ ...request, headers: { ...request.headers, ...headers } });
   return {
-    request: (request) => transport.request(extended(request)),
-    stream: (request) => transport.stream(extended(request)),
+    request: (request) => transport.request(addHeaders(request)),
+    stream: (request) => transport.stream(addHeaders(request)),
     close: () => transport.close(),
   };
 }

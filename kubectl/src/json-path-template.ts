@@ -2,7 +2,7 @@ import { goJson, type JsonPath, JsonPathError, jsonPathText, parseJsonPathTempla
 import { KubectlError } from './contract.js';
 
 /** Adds the braces and the first dot, which are optional in columns, `--sort-by` and `--for`. */
-export function fullPath(text: string): string {
+export function normalizeJsonPath(text: string): string {
   const [, bracedPath, barePath] = /^\{\.?([^{}]+)\}$|^\.?([^{}]+)$/.exec(text) ?? [];
   if (text === '' || (bracedPath ?? barePath) !== undefined) return text && `{.${bracedPath ?? barePath}}`;
   throw new KubectlError(
@@ -11,17 +11,17 @@ export function fullPath(text: string): string {
 }
 
 /** Parses one JSONPath and returns a function that evaluates it. Both steps can throw JsonPathError. */
-export function fieldPath(text: string): JsonPath {
-  const find = parseJsonPathTemplate(fullPath(text));
-  return (value) => find(value).flat();
+export function compileFieldPath(text: string): JsonPath {
+  const evaluate = parseJsonPathTemplate(normalizeJsonPath(text));
+  return (value) => evaluate(value).flat();
 }
 
 /** Parses a template of `-o jsonpath`. */
 export function jsonPathTemplate(text: string, asJson: boolean): (value: unknown) => string {
-  const find = withErrorPrefix(`error parsing jsonpath ${text},`, () => parseJsonPathTemplate(text));
+  const evaluate = withErrorPrefix(`error parsing jsonpath ${text},`, () => parseJsonPathTemplate(text));
   return (value) =>
     withErrorPrefix(`error executing jsonpath ${JSON.stringify(text)}: Error executing template:`, () =>
-      find(value),
+      evaluate(value),
     )
       .map((values) => (asJson ? `${goJson(values, '    ')}\n` : values.map(jsonPathText).join(' ')))
       .join('');

@@ -44,10 +44,10 @@ export function lastAppliedOf({ kind, object }: ObjectWithKind): JsonObject | un
   const text = annotations?.[lastAppliedAnnotation];
   const recorded = text === undefined ? undefined : parseAnnotation(text || '{}');
   const entryOf = (name: string) => managedFields.find(({ manager }) => manager === name);
-  const entry = entryOf(serverSideManager);
-  if (entry === undefined || (entryOf(applyManager)?.time ?? '') > (entry.time ?? '')) return recorded;
-  const otherSets = managedFields.filter((other) => other !== entry).map(({ fieldsV1 }) => fieldsV1);
-  const owned = membersOf(entry.fieldsV1).length === 0 ? {} : extractOwnedFields(object, entry.fieldsV1, otherSets);
+  const serverSideEntry = entryOf(serverSideManager);
+  if (serverSideEntry === undefined || (entryOf(applyManager)?.time ?? '') > (serverSideEntry.time ?? '')) return recorded;
+  const otherSets = managedFields.filter((other) => other !== serverSideEntry).map(({ fieldsV1 }) => fieldsV1);
+  const owned = membersOf(serverSideEntry.fieldsV1).length === 0 ? {} : extractOwnedFields(object, serverSideEntry.fieldsV1, otherSets);
   return strategicMergePatch(kind.schema, recorded ?? {}, owned);
 }
 

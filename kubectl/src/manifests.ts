@@ -21,18 +21,18 @@ export async function forEachManifest(
   visit: (manifest: ObjectWithKind, file: string) => Promise<unknown>,
 ): Promise<number> {
   const paths = session.args.list('filename');
-  const folder = session.args.text('kustomize');
+  const kustomizeFolder = session.args.text('kustomize');
   if (!hasManifests(session)) throw new KubectlError('must specify one of -f and -k');
-  if (folder !== undefined && (paths.length > 0 || session.args.has('recursive')))
+  if (kustomizeFolder !== undefined && (paths.length > 0 || session.args.isEnabled('recursive')))
     throw new RefusedError('-k together with -f or -R');
   const manifests =
-    folder === undefined
+    kustomizeFolder === undefined
       ? []
-      : (await buildKustomization(session, folder)).map((object) => ({ object, file: folder }));
+      : (await buildKustomization(session, kustomizeFolder)).map((object) => ({ object, file: kustomizeFolder }));
   for (const path of paths)
-    for (const file of await filesOf(session, path))
+    for (const file of await readManifestFiles(session, path))
       manifests.push(...parseFile(file, parseManifests).map((object) => ({ object, file: file.path })));
-  await session.each(manifests, async ({ object, file }) => {
+  await session.tryEach(manifests, async ({ object, file }) => {
     const kind = await kindOf(session, object, file);
     await visit({ kind, object: withNamespace(session, { kind, object }) }, file);
   });
@@ -45,7 +45,7 @@ export function requireOnlyFiles(session: Session): void {
   if (positionals.length > 0) throw session.usageError(`Unexpected args: [${positionals.join(' ')}]`);
 }
 
-async function filesOf({ args, context }: Session, path: string): Promise<UserFile[]> {
+async function readManifestFiles({ args, context }: Session, path: string): Promise<UserFile[]> {
   if (path === '-') return [{ path: 'STDIN', bytes: await context.readStdin() }];
   if (/^https?:\/\//.test(path)) {
     if (context.readUrl !== undefined) return [{ path, bytes: context.readUrl(path) }];
@@ -54,7 +54,7 @@ async function filesOf({ args, context }: Session, path: string): Promise<UserFi
     );
   }
   const files =
-    path === '' ? undefined : await context.readFiles(path, /\.(ya?ml|json)$/, args.has('recursive'));
+    path === '' ? undefined : await context.readFiles(path, /\.(ya?ml|json)$/, args.isEnabled('recursive'));
   if (files === undefined) throw new KubectlError(`the path "${path}" does not exist`);
   if (files.length === 0)
     throw new KubectlError(`error reading [${path}]: recognized file extensions are [.json .yaml .yml]`);
@@ -73,15 +73,15 @@ async function kindOf(session: Session, { apiVersion, kind, metadata }: KubeObje
 }
 
 function withNamespace(session: Session, { kind, object }: ObjectWithKind): KubeObject {
-  const { namespace: declared, ...metadata } = object.metadata;
+  const { namespace: declaredNamespace, ...metadata } = object.metadata;
   if (!kind.namespaced) return { ...object, metadata };
-  if (session.args.has('all-namespaces')) {
-    if (declared) return object;
+  if (session.args.isEnabled('all-namespaces')) {
+    if (declaredNamespace) return object;
     throw new RefusedError(
       `--all-namespaces for ${kind.kind} "${metadata.name}", whose manifest has no namespace`,
     );
   }
-  const namespace = declared || session.namespace;
+  const namespace = declaredNamespace || session.namespace;
   if (session.args.text('namespace') && namespace !== session.namespace)
     throw new KubectlError(
       `the namespace from the provided object "${namespace}" does not match the namespace "${session.namespace}". You must pass '--namespace=${namespace}' to perform this operation.`,

@@ -86,7 +86,7 @@ export function selectContainer(session: Session, pod: Pod): string {
     ...containers.map(({ name }) => name),
     ...initContainers.map(({ name }) => `${name} (init)`),
   ];
-  if (containerNames.length > 1 && !session.args.has('all-pods'))
+  if (containerNames.length > 1 && !session.args.isEnabled('all-pods'))
     session.warn(`Defaulted container "${containerNames[0]}" out of: ${containerNames.join(', ')}`);
   return containerNames[0] ?? '';
 }
@@ -106,9 +106,9 @@ export async function execOrAttach(
 ): Promise<number> {
   const { args, link } = session;
   const query = new URLSearchParams({ container });
-  const stdin = args.has('stdin');
-  const tty = stdin && args.has('tty') && link.inputIsTerminal;
-  if (stdin && args.has('tty') && !tty)
+  const stdin = args.isEnabled('stdin');
+  const tty = stdin && args.isEnabled('tty') && link.inputIsTerminal;
+  if (stdin && args.isEnabled('tty') && !tty)
     session.warn('Unable to use a TTY - input is not a terminal or the right kind of file');
   for (const [name, isOpen] of Object.entries({ stdin, stdout: true, stderr: !tty, tty }))
     if (isOpen) query.set(name, 'true');
@@ -121,7 +121,7 @@ export async function execOrAttach(
     tty,
   });
   if (status === 'Success') return 0;
-  const exit = details?.causes?.find(({ reason }) => reason === 'ExitCode');
-  if (exit === undefined) throw new KubectlError(message ?? 'the stream failed');
-  return Number(exit.message);
+  const exitCause = details?.causes?.find(({ reason }) => reason === 'ExitCode');
+  if (exitCause === undefined) throw new KubectlError(message ?? 'the stream failed');
+  return Number(exitCause.message);
 }

@@ -2,8 +2,8 @@ import { goJson, goText, type KindInfo, type KubeObject } from '@kubelab/api';
 import { columns, type Terminal, terminalLine } from '@kubelab/terminal';
 import type { Arguments } from './arguments.js';
 import { type KubectlContext, KubectlError, RefusedError } from './contract.js';
-import { goTemplate } from './go-template/render.js';
-import { fieldPath, jsonPathTemplate } from './json-path-template.js';
+import { compileGoTemplate } from './go-template/render.js';
+import { compileFieldPath, jsonPathTemplate } from './json-path-template.js';
 import { kyamlOutput } from './kyaml-output.js';
 import { readText } from './user-files.js';
 import { yamlOutput } from './yaml-output.js';
@@ -32,7 +32,7 @@ export function typeName({ kind, group }: Pick<KindInfo, 'kind' | 'group'>): str
 export function createTableFormatter(args: Arguments): (titles: string[], rows: string[][]) => string[] {
   let widest: string[] = [];
   return (titles, rows) => {
-    const outputRows = widest.length > 0 || args.has('no-headers') ? rows : [titles, ...rows];
+    const outputRows = widest.length > 0 || args.isEnabled('no-headers') ? rows : [titles, ...rows];
     // kubectl's columns have room for at least three characters.
     for (const row of outputRows) widest = row.map((cell, index) => cell.padEnd(widest[index]?.length ?? 3));
     return columns([widest, ...outputRows]).slice(1);
@@ -77,7 +77,7 @@ export function objectPrinter(
 ): Printer | undefined {
   const output = args.text('output') ?? '';
   const filterManagedFields = (value: KubeObject | ObjectList) =>
-    args.has('show-managed-fields') ? value : withoutManagedFields(value);
+    args.isEnabled('show-managed-fields') ? value : withoutManagedFields(value);
   let printed = 0;
   const [, format = output.toLowerCase(), template = ''] =
     /^(jsonpath[\w-]*|(?:go-)?template)=(.*)/s.exec(output) ?? [];
@@ -103,11 +103,11 @@ export function objectPrinter(
     case 'jsonpath': {
       if (template === '') throw new KubectlError('template format specified but no template given');
       const render = format.endsWith('template')
-        ? goTemplate(template)
+        ? compileGoTemplate(template)
         : jsonPathTemplate(template, format !== 'jsonpath');
       // Scripts get the exact text. On a terminal, control characters are escaped.
-      const escaped = terminal.columns === undefined ? String : terminalLine;
-      return (value) => terminal.write(encoder.encode(escaped(render(value))));
+      const escapeOutput = terminal.columns === undefined ? String : terminalLine;
+      return (value) => terminal.write(encoder.encode(escapeOutput(render(value))));
     }
     default:
       // Reject the format before any write. Stock kubectl would apply the manifests first and fail
@@ -142,7 +142,7 @@ function parseCustomColumns(text: string) {
     const [, title, path] = /^([^:]*):(.*)$/.exec(part) ?? [];
     if (title === undefined || path === undefined)
       throw new KubectlError(`unexpected custom-columns spec: ${part}, expected <header>:<json-path-expr>`);
-    return { title, find: fieldPath(path) };
+    return { title, find: compileFieldPath(path) };
   });
   return {
     header: columnSpecs.map(({ title }) => title),

@@ -164,14 +164,14 @@ export class Session {
    * Calls `work` for each item in order, and continues after errors. The errors are printed when the command
    * finishes.
    */
-  async each<T>(items: readonly T[], work: (item: T) => Promise<unknown>): Promise<void> {
+  async tryEach<T>(items: readonly T[], work: (item: T) => Promise<unknown>): Promise<void> {
     for (const item of items)
       await work(item).catch((error: unknown) => this.errors.push(toKubectlError(error)));
   }
 
   /** With `--record`, adds the command line as the cause of the change. */
   recorded(object: KubeObject): KubeObject {
-    if (!this.args.has('record')) return object;
+    if (!this.args.isEnabled('record')) return object;
     const cause = ['kubectl', this.#title, ...this.args.positionals, ...this.args.givenFlags].join(' ');
     const annotations = { ...object.metadata.annotations, 'kubernetes.io/change-cause': cause };
     return { ...object, metadata: { ...object.metadata, annotations } };

@@ -1,6 +1,6 @@
 import { type KubeObject, parseQuantity } from '@kubelab/api';
 import { KubectlError } from './contract.js';
-import { fieldPath, fullPath } from './json-path-template.js';
+import { compileFieldPath, normalizeJsonPath } from './json-path-template.js';
 
 /** Implements `--sort-by`. Objects without the field come first. As in kubectl, their order is reversed. */
 export function sortedBy<T extends { readonly object: KubeObject }>(
@@ -8,12 +8,12 @@ export function sortedBy<T extends { readonly object: KubeObject }>(
   items: readonly T[],
 ): readonly T[] {
   if (path === undefined || items.length === 0) return items;
-  const find = fieldPath(path);
-  const keyed = items.map((item) => ({ item, key: find(item.object)[0] }));
+  const findField = compileFieldPath(path);
+  const keyed = items.map((item) => ({ item, key: findField(item.object)[0] }));
   const present = keyed.filter(({ key }) => key !== undefined);
   if (present.length === 0)
     throw new KubectlError(
-      `couldn't find any field with path ${JSON.stringify(fullPath(path))} in the list of objects`,
+      `couldn't find any field with path ${JSON.stringify(normalizeJsonPath(path))} in the list of objects`,
     );
   const itemsWithoutField = keyed.filter(({ key }) => key === undefined).reverse();
   return [...itemsWithoutField, ...present.sort((a, b) => compareKeys(a.key, b.key, path))].map(({ item }) => item);
@@ -26,7 +26,7 @@ function compareKeys(a: unknown, b: unknown, path: string): number {
   if (isNumber(a) && isNumber(b)) return sign(a, b);
   if (typeof a !== 'string' || typeof b !== 'string')
     throw new KubectlError(
-      `Field ${fullPath(path)} is an unsortable type: it must have only numbers, or only strings`,
+      `Field ${normalizeJsonPath(path)} is an unsortable type: it must have only numbers, or only strings`,
     );
   const [left, right] = [parseQuantity(a), parseQuantity(b)];
   return left && right ? sign(left.nanos, right.nanos) : sign(a, b);

@@ -25,12 +25,12 @@ export function asTable(value: unknown): Table {
  * as a watch needs.
  */
 export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean): (table: Table) => string[] {
-  const showsNamespace = kind.namespaced && args.has('all-namespaces');
+  const showsNamespace = kind.namespaced && args.isEnabled('all-namespaces');
   const labelKeys = args.list('label-columns');
   const buildRow = (namespace: string, cells: string[], labels: string) => [
     ...(showsNamespace ? [namespace] : []),
     ...cells,
-    ...(args.has('show-labels') ? [labels] : []),
+    ...(args.isEnabled('show-labels') ? [labels] : []),
   ];
   let definitions: NonNullable<Table['columnDefinitions']> = [];
   const alignRows = createTableFormatter(args);

@@ -64,16 +64,16 @@ export async function resolveTargets(session: Session, options: TargetOptions = 
       );
     if (fieldSelector !== undefined)
       throw new RefusedError('--field-selector with -f, where it has no effect');
-    return fileTargets(session, labelSelector, options);
+    return readFileTargets(session, labelSelector, options);
   }
-  const namespace = args.has('all-namespaces') ? undefined : session.namespace;
+  const namespace = args.isEnabled('all-namespaces') ? undefined : session.namespace;
   const targets: Target[] = [];
   for (const [type, name] of typesAndNames(objectArgs))
     for (const kind of await resolveKinds(session, type))
       if (name !== undefined || !targets.some((target) => target.kind === kind))
         targets.push({ kind, namespace, name, labelSelector, fieldSelector });
   if (!hasSlash && objectArgs.length === 1) {
-    if (hasSelector || options.allowsBareType || args.has('all')) return targets;
+    if (hasSelector || options.allowsBareType || args.isEnabled('all')) return targets;
     throw new KubectlError('resource(s) were provided, but no name was specified');
   }
   if (hasSelector)
@@ -82,7 +82,7 @@ export async function resolveTargets(session: Session, options: TargetOptions = 
         ? 'selectors and the all flag cannot be used when passing resource/name arguments'
         : 'name cannot be provided when a selector is specified',
     );
-  if (args.has('all')) throw new RefusedError('--all together with a name');
+  if (args.isEnabled('all')) throw new RefusedError('--all together with a name');
   if (namespace === undefined && targets.some(({ kind }) => kind.namespaced))
     throw new KubectlError('a resource cannot be retrieved by name across all namespaces');
   for (const { name } of targets) requireName(name);
@@ -101,10 +101,10 @@ export function requireName(name: string | undefined): void {
 /** Rejects `--all` combined with a selector, as kubectl does for some verbs. */
 export function refuseAllWithSelector({ args }: Session): void {
   const flag = ['selector', 'field-selector'].find((name) => args.text(name) !== undefined);
-  if (flag && args.has('all')) throw new KubectlError(`cannot set --all and --${flag} at the same time`);
+  if (flag && args.isEnabled('all')) throw new KubectlError(`cannot set --all and --${flag} at the same time`);
 }
 
-async function fileTargets(
+async function readFileTargets(
   session: Session,
   labelSelector: string | undefined,
   { trustsFiles }: TargetOptions,
@@ -196,7 +196,7 @@ export async function readObjects(
   ignoresMissing = false,
 ): Promise<ObjectWithKind[]> {
   const objects: ObjectWithKind[] = [];
-  await session.each(targets, async (target) => {
+  await session.tryEach(targets, async (target) => {
     const response =
       target.manifest?.object ??
       (await readTarget(session, target).catch(ignoresMissing ? ignoreNotFound : undefined));
@@ -216,9 +216,9 @@ export async function readSelectedObjects(
 
 /** Prints "No resources found", unless an error occurred or --ignore-not-found is set. */
 export function reportNoResources(session: Session, isNamespaced = true): void {
-  if (session.errors.length > 0 || session.args.has('ignore-not-found')) return;
+  if (session.errors.length > 0 || session.args.isEnabled('ignore-not-found')) return;
   session.warn(
-    isNamespaced && !session.args.has('all-namespaces')
+    isNamespaced && !session.args.isEnabled('all-namespaces')
       ? `No resources found in ${session.namespace} namespace.`
       : 'No resources found',
   );

@@ -17,7 +17,7 @@ import { KubectlError } from './contract.js';
  * and `wanted`, and removes the fields that are in `earlier` but not in `wanted`.
  */
 interface Versions<T = unknown> {
-  readonly earlier: T;
+  readonly original: T;
   readonly desired: T;
   readonly live: T;
 }
@@ -35,22 +35,22 @@ const keysOf = (map: JsonObject) => Object.keys(map).filter((key) => map[key] !=
 const removedKeys = (from: JsonObject, to: JsonObject) =>
   keysOf(from).filter((key) => getField(to, key) === undefined);
 
-function removals({ earlier, desired }: Versions<JsonObject>): JsonObject {
-  return Object.fromEntries(removedKeys(earlier, desired).map((key) => [key, null]));
+function removals({ original, desired }: Versions<JsonObject>): JsonObject {
+  return Object.fromEntries(removedKeys(original, desired).map((key) => [key, null]));
 }
 
-function fieldOf({ earlier, desired, live }: Versions<JsonObject>, key: string): Versions {
-  return { earlier: getField(earlier, key), desired: getField(desired, key), live: getField(live, key) };
+function fieldVersionsOf({ original, desired, live }: Versions<JsonObject>, key: string): Versions {
+  return { original: getField(original, key), desired: getField(desired, key), live: getField(live, key) };
 }
 
 function jsonMergePatch(versions: Versions<JsonObject>): JsonObject {
   const patch = removals(versions);
   for (const key of keysOf(versions.desired)) {
-    const { earlier, desired, live } = fieldOf(versions, key);
+    const { original, desired, live } = fieldVersionsOf(versions, key);
     if (isObject(desired) && (isObject(live) || !isEmpty(desired))) {
-      const nestedPatch = jsonMergePatch({ earlier: mapOf(earlier), desired, live: mapOf(live) });
+      const nestedPatch = jsonMergePatch({ original: mapOf(original), desired, live: mapOf(live) });
       if (!isEmpty(nestedPatch)) setField(patch, key, nestedPatch);
-    } else if (desired === null ? earlier !== null : !deepEqual(desired, live)) setField(patch, key, desired);
+    } else if (desired === null ? original !== null : !deepEqual(desired, live)) setField(patch, key, desired);
   }
   return patch;
 }
@@ -58,18 +58,18 @@ function jsonMergePatch(versions: Versions<JsonObject>): JsonObject {
 function mapPatch(typeName: string, versions: Versions<JsonObject>): JsonObject {
   const patch = removals(versions);
   for (const key of keysOf(versions.desired)) {
-    const { earlier, desired, live } = fieldOf(versions, key);
+    const { original, desired, live } = fieldVersionsOf(versions, key);
     const field = objectType(typeName).get(key);
     // Like kubectl, always send a field with the `replace` strategy. This is why applying a
     // PodDisruptionBudget never reports "unchanged".
     if (field?.strategies.includes('replace')) setField(patch, key, desired);
     else if (isObject(desired) && isObject(live)) {
-      const nestedPatch = diffNestedMap(field, { earlier: mapOf(earlier), desired, live });
+      const nestedPatch = diffNestedMap(field, { original: mapOf(original), desired, live });
       if (!isEmpty(nestedPatch)) setField(patch, key, nestedPatch);
     } else if (Array.isArray(desired) && Array.isArray(live) && field?.strategies.includes('merge'))
       Object.assign(
         patch,
-        listPatch(field, { earlier: Array.isArray(earlier) ? earlier : [], desired, live }),
+        listPatch(field, { original: Array.isArray(original) ? original : [], desired, live }),
       );
     else if (!deepEqual(desired, live)) setField(patch, key, desired);
   }
@@ -82,8 +82,8 @@ function diffNestedMap(field: Field | undefined, versions: Versions<JsonObject>)
   const patch = mapPatch(type?.is === 'object' ? type.name : '', versions);
   const { desired, live } = versions;
   const retainedKeys = keysOf(desired).filter((key) => desired[key] !== null);
-  const differs = !isEmpty(patch) || removedKeys(live, desired).length > 0;
-  return field?.strategies.includes('retainKeys') && retainedKeys.length > 0 && differs
+  const hasChanges = !isEmpty(patch) || removedKeys(live, desired).length > 0;
+  return field?.strategies.includes('retainKeys') && retainedKeys.length > 0 && hasChanges
     ? { $retainKeys: retainedKeys.sort(), ...patch }
     : patch;
 }
@@ -95,7 +95,7 @@ function diffNestedMap(field: Field | undefined, versions: Versions<JsonObject>)
 function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
   const { name, mergeKey } = field;
   const [earlier, wanted, live] = [
-    indexByMergeKey(field, versions.earlier),
+    indexByMergeKey(field, versions.original),
     indexByMergeKey(field, versions.desired),
     indexByMergeKey(field, versions.live),
   ];
@@ -103,7 +103,7 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
   const changedItems = [...wanted].flatMap(([key, item]) => {
     if (!live.has(key)) return [item];
     const patch = diffNestedMap(field, {
-      earlier: mapOf(earlier.get(key)),
+      original: mapOf(earlier.get(key)),
       desired: mapOf(item),
       live: mapOf(live.get(key)),
     });

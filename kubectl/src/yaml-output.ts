@@ -32,13 +32,13 @@ function renderValue(value: unknown, indent: string, column: number): string {
   if (Array.isArray(value))
     return value.map((item) => `- ${renderValue(item, innerIndent, innerIndent.length)}`).join(`\n${indent}`) || '[]';
   if (!isObject(value)) return jsonPathText(value);
-  const entry = (key: string) => {
+  const renderEntry = (key: string) => {
     const keyText = `${key.includes('\n') ? doubleQuoted(key) : scalar(key, '', Number.NEGATIVE_INFINITY)}:`;
     const item = value[key];
     if (Array.isArray(item) && item.length > 0) return `${keyText}\n${indent}${renderValue(item, indent, 0)}`;
     return `${keyText}${keysOf(item).length > 0 ? `\n${innerIndent}` : ' '}${renderValue(item, innerIndent, indent.length + keyText.length + 1)}`;
   };
-  return keysOf(value).sort(compareNaturally).map(entry).join(`\n${indent}`) || '{}';
+  return keysOf(value).sort(compareNaturally).map(renderEntry).join(`\n${indent}`) || '{}';
 }
 
 /**

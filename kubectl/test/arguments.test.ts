@@ -22,7 +22,7 @@ t.test("kubectl's spellings of arguments are accepted", async (t) => {
     t.strictSame([args.text('output'), args.positionals], ['yaml', ['pods', 'web']], spelling);
   }
   const args = parse('-it - --wait=false --env A=1 --env=B=2 --timeout 1m30s -- sh -c --wait');
-  t.strictSame([args.has('stdin'), args.has('tty'), args.has('wait')], [true, true, false]);
+  t.strictSame([args.isEnabled('stdin'), args.isEnabled('tty'), args.isEnabled('wait')], [true, true, false]);
   t.strictSame(args.allValues('env'), ['A=1', 'B=2']);
   t.equal(args.durationMs('timeout'), 90_000);
   t.strictSame([args.positionals, args.command], [['-'], ['sh', '-c', '--wait']]);
@@ -34,7 +34,7 @@ t.test('for invalid arguments, the error says what is valid', async (t) => {
   t.throws(() => parse('-o'), /flag needs an argument: 'o' in -o/);
   t.throws(() => parse('--port=1.5').integer('port'), /"1.5" for "--port" flag: expected a whole number/);
   t.throws(() => parse('--timeout=5').durationMs('timeout'), /expected a duration such as 30s/);
-  t.throws(() => parse('--wait=no').has('wait'), /expected true or false/);
+  t.throws(() => parse('--wait=no').isEnabled('wait'), /expected true or false/);
 });
 
 t.test('describe shows only the sizes of the values of a Secret', async (t) => {

@@ -46,7 +46,7 @@ async function applyObject(tools: ApplyTools, object: KubeObject): Promise<void>
   await applyManifest(client.for(kind), objectKey, object, { fieldManager });
   if (isCrd(object)) await until(`the definition ${name} is served`, () => isServed(client, name));
   if (kind.kind === 'Namespace' && makesServiceAccounts)
-    await until(`the namespace ${name} has its service account`, () => hasServiceAccount(client, name));
+    await until(`the namespace ${name} has its service account`, () => hasDefaultServiceAccount(client, name));
 }
 
 /**
@@ -78,7 +78,7 @@ async function isServed(client: Client, name: string): Promise<boolean> {
   );
 }
 
-export async function hasServiceAccount(client: Client, namespace: string): Promise<boolean> {
+export async function hasDefaultServiceAccount(client: Client, namespace: string): Promise<boolean> {
   try {
     await client.for(serviceAccountKind).get(namespace, 'default');
     return true;

@@ -18,7 +18,7 @@ import type { Store } from '@kubelab/store';
 import { createTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
-import { type ApplyTools, applyAll, hasServiceAccount } from './apply.js';
+import { type ApplyTools, applyAll, hasDefaultServiceAccount } from './apply.js';
 import type { Cluster } from './contract.js';
 import { ClusterOptionError, ClusterTimeoutError } from './errors.js';
 import type { FaultObjects } from './fault-objects.js';
@@ -112,7 +112,7 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
       tokenKeys,
       subnet,
       runningComponents,
-      hosts: new Map(),
+      hostByComponent: new Map(),
       proxies: [],
     };
     const { server, ...internals } = await startControlPlane(startup);
@@ -152,7 +152,7 @@ interface StartupState extends Host {
   /** The running components. The apiserver is first. */
   readonly runningComponents: RunningComponent[];
   /** The host on which each component listens, by its name. */
-  readonly hosts: Map<string, string>;
+  readonly hostByComponent: Map<string, string>;
   readonly proxies: FaultTargets['proxies'][number][];
   hollowKubelet?: RunningHollowKubelet;
   faultObjects?: FaultObjects;
@@ -251,7 +251,7 @@ async function prepare(
     await startup.faultObjects.untilHandled();
   }
   if (tools.makesServiceAccounts)
-    await tools.until('the first service account exists', () => hasServiceAccount(tools.client, 'default'));
+    await tools.until('the first service account exists', () => hasDefaultServiceAccount(tools.client, 'default'));
   await applyAll(tools, objects);
   await startup.faultObjects?.untilHandled();
 }
@@ -306,7 +306,7 @@ function createControls(
 async function addDashboard(startup: StartupState, server: string): Promise<{ link(): string }> {
   const { startPage } = await import('./dashboard.js');
   const components: Record<string, Address> = {};
-  for (const name of startup.hosts.keys()) {
+  for (const name of startup.hostByComponent.keys()) {
     const component = findComponent(startup, name);
     if (component !== undefined) components[name] = component.address;
   }
@@ -347,9 +347,9 @@ async function startNodes(
 }
 
 function componentConfigFactory(startup: StartupState): ComponentConfigFactory {
-  const { world, options, writeLog, processInfo, hosts } = startup;
+  const { world, options, writeLog, processInfo, hostByComponent } = startup;
   return (component, name, tls, listenHost = name) => {
-    hosts.set(name, listenHost);
+    hostByComponent.set(name, listenHost);
     const links = createLinks();
     const destination = { write: writeLog };
     const telemetry = createTelemetry({
@@ -365,8 +365,8 @@ function componentConfigFactory(startup: StartupState): ComponentConfigFactory {
   };
 }
 
-function findComponent({ runningComponents, hosts }: StartupState, name: string): RunningComponent | undefined {
-  return runningComponents.find(({ address }) => address.host === hosts.get(name));
+function findComponent({ runningComponents, hostByComponent }: StartupState, name: string): RunningComponent | undefined {
+  return runningComponents.find(({ address }) => address.host === hostByComponent.get(name));
 }
 
 function untilReady({ world, options, runningComponents }: StartupState): Promise<void> {

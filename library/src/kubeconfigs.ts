@@ -7,7 +7,7 @@ import { ClusterOptionError } from './errors.js';
  * The validity of certificates in days. They are not renewed, because a cluster only lives as long as its
  * test suite.
  */
-const days = 7;
+const validityDays = 7;
 const kubeconfigsMax = 1_000;
 
 /**
@@ -93,5 +93,5 @@ function toBase64(text: string): string {
 }
 
 function issueOptions({ clock, random }: World) {
-  return { nowMs: clock.nowMs(), days, serialNumber: random.bytes(16) };
+  return { nowMs: clock.nowMs(), days: validityDays, serialNumber: random.bytes(16) };
 }

@@ -58,7 +58,7 @@ async function readSources(
 
 async function readPath(disk: Disk, option: string, path: string, warn: Warn): Promise<SourcedObject[]> {
   const readSource = async (source: string) => {
-    const files = await filesOf(disk, source);
+    const files = await listManifestFiles(disk, source);
     return { files, objects: (await Promise.all(files.map((file) => readFile(disk, option, file)))).flat() };
   };
   try {
@@ -88,7 +88,7 @@ async function readPath(disk: Disk, option: string, path: string, warn: Warn): P
 }
 
 /** Returns a directory's manifests, sorted by name. Does not read subdirectories, like `kubectl apply -f`. */
-async function filesOf(disk: Disk, path: string): Promise<string[]> {
+async function listManifestFiles(disk: Disk, path: string): Promise<string[]> {
   try {
     const names = await disk.list(path);
     const files: string[] = [];

@@ -29,14 +29,14 @@ async function setUp(t: Test, options: StartOptions) {
   return { cluster, client, faults, statusOf, createFault };
 }
 
-const failAll = { kind: 'api', effect: 'fail', code: 500 };
+const failAllRequests = { kind: 'api', effect: 'fail', code: 500 };
 const conditions = [{ type: 'Injected', status: 'True' }];
 
 t.test('an embedded cluster applies Fault objects', async (t) => {
-  const example = fileURLToPath(new URL('../../../examples/chaos/api-conflicts.yaml', import.meta.url));
+  const examplePath = fileURLToPath(new URL('../../../examples/chaos/api-conflicts.yaml', import.meta.url));
   const { cluster, client, faults, statusOf, createFault } = await setUp(t, {
     faultObjects: true,
-    manifests: [example],
+    manifests: [examplePath],
   });
   const listConfigMaps = () => client.for(configMapKind).list({ namespace: 'default' });
   t.match(
@@ -47,34 +47,34 @@ t.test('an embedded cluster applies Fault objects', async (t) => {
   await cluster.heal();
   await eventually(async () => (await statusOf('api-conflicts')).phase === 'Healed');
 
-  t.match(await createFault('all', failAll, 'Injected'), { target: 'all clients', hits: 0, conditions });
+  t.match(await createFault('all', failAllRequests, 'Injected'), { target: 'all clients', hits: 0, conditions });
   await t.rejects(listConfigMaps(), { code: 500 });
   await eventually(async () => (await statusOf('all')).hits === 1);
   await faults.delete({ name: 'all' });
   await eventually(async () => (await faults.list()).items.length === 1);
   await t.resolves(listConfigMaps(), 'a Fault that fails all requests can still be deleted');
 
-  t.match(await createFault('short', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
+  t.match(await createFault('short', { ...failAllRequests, duration: '1ms' }, 'Healed'), { conditions });
   await t.resolves(listConfigMaps());
 
-  const failureMessage = async (name: string, spec: object) => (await createFault(name, spec, 'Failed')).message;
+  const getFailureMessage = async (name: string, spec: object) => (await createFault(name, spec, 'Failed')).message;
   t.match(
-    await failureMessage('kill', { kind: 'kill', target: 'leader' }),
+    await getFailureMessage('kill', { kind: 'kill', target: 'leader' }),
     "kill needs a cluster started with 'kubelab up'",
   );
-  t.match(await failureMessage('pods', { kind: 'podPartition', from: 'a', to: 'b' }), /nodes/);
-  await t.rejects(failureMessage('no-code', { kind: 'api', effect: 'fail' }), { message: /needs a code/ });
+  t.match(await getFailureMessage('pods', { kind: 'podPartition', from: 'a', to: 'b' }), /nodes/);
+  await t.rejects(getFailureMessage('no-code', { kind: 'api', effect: 'fail' }), { message: /needs a code/ });
 });
 
 t.test(
   'the Fault CRD is absent by default, and the controller upgrades an older version of it',
   async (t) => {
     const { client, createFault } = await setUp(t, {});
-    const definitions = client.for<CustomResourceDefinition>(crdKind);
-    t.strictSame((await definitions.list()).items, []);
+    const crdClient = client.for<CustomResourceDefinition>(crdKind);
+    t.strictSame((await crdClient.list()).items, []);
     const older = JSON.parse(JSON.stringify(faultDefinition));
     older.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties.kind.enum = ['kill'];
-    await definitions.create(older);
+    await crdClient.create(older);
     const engine = new EmbeddedEngine(world, async () => ({
       hits: 0,
       warnings: [],
@@ -89,6 +89,6 @@ t.test(
     t.teardown(() => controller.stop());
     controller.start();
     await eventually(async () => controller.synced);
-    t.match(await createFault('new', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
+    t.match(await createFault('new', { ...failAllRequests, duration: '1ms' }, 'Healed'), { conditions });
   },
 );

@@ -10,7 +10,7 @@ import { eventually } from './eventually.js';
 
 const namespace = 'default';
 const port = 7_411;
-const echo = `const host = process.env.POD_IP, udp = dgram.createSocket('udp4');
+const echoServerScript = `const host = process.env.POD_IP, udp = dgram.createSocket('udp4');
 udp.on('message', (data, from) => udp.send(data, from.port, from.address)).bind(${port}, host);
 net.createServer({ allowHalfOpen: true }, (socket) => socket.on('error', () => {}).pipe(socket)).listen(${port}, host);`;
 
@@ -82,7 +82,7 @@ async function testPods(t: Test, cluster: Cluster, coreApi: CoreV1Api): Promise<
     /app=server/,
     /only connections through Services/,
   ]);
-  const commandByPod = { client: ['sleep', '600'], server: [process.execPath, '-e', echo] };
+  const commandByPod = { client: ['sleep', '600'], server: [process.execPath, '-e', echoServerScript] };
   for (const [name, command] of Object.entries(commandByPod)) {
     const spec = { containers: [{ name, image: 'kubelab/node', command }] };
     await coreApi.createNamespacedPod({ namespace, body: { metadata: { name, labels: { app: name } }, spec } });
@@ -124,12 +124,12 @@ async function testPods(t: Test, cluster: Cluster, coreApi: CoreV1Api): Promise<
     to: clientToServer.from,
     oneWay: true,
   });
-  const delay = await cluster.inject({ kind: 'podDelay', ...clientToServer, delayMs: 100 });
+  const delayFault = await cluster.inject({ kind: 'podDelay', ...clientToServer, delayMs: 100 });
   const data = randomBytes(600_000);
   socket.end(data);
   // Skip the two bytes that the partition checks above have sent.
   t.ok((await received).subarray(2).equals(data), 'a delay loses no bytes and keeps their order');
-  t.strictSame([reverse.hits, delay.hits], [0, 1]);
+  t.strictSame([reverse.hits, delayFault.hits], [0, 1]);
   await reverse.heal();
 
   const udp = createSocket('udp4').bind(0, localAddress);

@@ -71,21 +71,21 @@ function readObject(cluster: Cluster, object: { apiVersion: string; kind: string
 
 t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
   const pathOf = createProject(t);
-  const extra = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings', namespace: 'shop' } };
+  const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings', namespace: 'shop' } };
   // Move the CRD into a bases/ subfolder, as in kubebuilder's config/crd layout.
   mkdirSync(pathOf('config'));
   renameSync(pathOf('crd'), pathOf('config/bases'));
   writeFileSync(pathOf('config/kustomization.yaml'), 'resources: [bases]');
   const env = ['default', 'override'].map((value) => ({ name: 'MESSAGE', value }));
   const template = { spec: { containers: [{ name: 'web', image: 'web', env }] } };
-  const repeating = { ...extra, kind: 'PodTemplate', template };
+  const repeating = { ...configMap, kind: 'PodTemplate', template };
   const cluster = await startCluster({
     ...withoutScheduler,
     crds: [pathOf('config')],
     manifests: [
       pathOf('manifests'),
       pathOf('pod.yaml'),
-      { ...extra, data: { dropped: null } },
+      { ...configMap, data: { dropped: null } },
       repeating,
       repeating,
     ],
@@ -97,7 +97,7 @@ t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
     { apiVersion: 'v1', kind: 'ConfigMap', name: 'settings' },
   ])
     t.match(await readObject(cluster, expectedObject), { metadata: { name: expectedObject.name, namespace: 'shop' } }, expectedObject.kind);
-  t.notMatch(JSON.stringify(await readObject(cluster, { ...extra, name: 'settings' })), 'dropped');
+  t.notMatch(JSON.stringify(await readObject(cluster, { ...configMap, name: 'settings' })), 'dropped');
   t.has(
     await readObject(cluster, { apiVersion: 'v1', kind: 'PodTemplate', name: 'settings' }),
     { template },

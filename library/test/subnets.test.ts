@@ -41,9 +41,9 @@ t.test('an embedded cluster claims its subnet until it stops', async (t) => {
   };
   const freeBefore = await unclaimedAddresses();
   const cluster = await startCluster();
-  const during = await unclaimedAddresses();
+  const freeWhileRunning = await unclaimedAddresses();
   // Other clusters may start and stop at the same time.
-  const taken = freeBefore.filter((host) => !during.includes(host));
+  const taken = freeBefore.filter((host) => !freeWhileRunning.includes(host));
   t.ok(taken.length > 0);
   await cluster.stop();
   const freeAfter = await unclaimedAddresses();

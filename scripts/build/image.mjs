@@ -67,7 +67,7 @@ function copyToOutput(path) {
 function matchFiles(patterns) {
   const matches = (path, pattern) => new RegExp(`^${globToRegExpSource(pattern)}(/|$)`).test(path);
   const included = patterns.filter((pattern) => !pattern.startsWith('!'));
-  const excluded = patterns.filter((pattern) => pattern.startsWith('!')).map((pattern) => pattern.slice(1));
+  const excludePatterns = patterns.filter((pattern) => pattern.startsWith('!')).map((pattern) => pattern.slice(1));
   const folders = new Set(included.map((pattern) => pattern.replace(/\/[^/]*\*.*/, '')));
   return [...folders]
     .flatMap((folder) =>
@@ -75,7 +75,7 @@ function matchFiles(patterns) {
     )
     .filter((path) => statSync(join(root, path)).isFile())
     .filter((path) => included.some((pattern) => matches(path, pattern)))
-    .filter((path) => !excluded.some((pattern) => matches(path, pattern)));
+    .filter((path) => !excludePatterns.some((pattern) => matches(path, pattern)));
 }
 
 function globToRegExpSource(pattern) {

@@ -9,7 +9,7 @@ const buildScripts = readdirSync(join(root, 'scripts/build')).filter((name) => n
 const commonInputs = ['package-lock.json', ...manifests, ...buildScripts.map((name) => `scripts/build/${name}`)];
 const digests = new Map();
 
-function digest(path) {
+function hashFile(path) {
   if (!digests.has(path)) {
     const file = join(root, path);
     digests.set(path, existsSync(file) ? createHash('sha256').update(readFileSync(file)).digest('hex') : '');
@@ -23,7 +23,7 @@ function digest(path) {
 function hashInputs(modules) {
   const hash = createHash('sha256');
   for (const path of [...commonInputs, ...modules.filter((module) => !module.includes('node_modules/'))]) {
-    hash.update(`${path}\0${digest(path)}\0`);
+    hash.update(`${path}\0${hashFile(path)}\0`);
   }
   return hash.digest('hex');
 }

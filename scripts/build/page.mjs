@@ -7,16 +7,16 @@ import { collectInputs, inputsAreUnchanged, recordedInputs, recordInputs } from 
 import { licensesFile, licensesOf } from './licenses.mjs';
 import { workspaceSources } from './sources.mjs';
 
-const dashboard = join(root, 'services/dashboard');
-const site = join(dashboard, 'dist/site');
-const inputsRecordPath = join(dashboard, 'dist/site.modules');
+const dashboardFolder = join(root, 'services/dashboard');
+const site = join(dashboardFolder, 'dist/site');
+const inputsRecordPath = join(dashboardFolder, 'dist/site.modules');
 /**
  * All files in these folders count as build inputs, because Vite's module list misses imported style sheets
  * and newly added course pages.
  */
-const sourceFiles = [join(dashboard, 'page'), join(root, 'docs/course')].flatMap(filesIn);
+const sourceFiles = [join(dashboardFolder, 'page'), join(root, 'docs/course')].flatMap(listFiles);
 
-function filesIn(folder) {
+function listFiles(folder) {
   return readdirSync(folder, { withFileTypes: true, recursive: true })
     .filter((file) => file.isFile())
     .map((file) => join(file.parentPath ?? file.path, file.name));
@@ -33,12 +33,12 @@ async function buildDashboard() {
   const { build } = await import('vite');
   const inputs = new Set(sourceFiles);
   const { output } = await build({
-    configFile: join(dashboard, 'page/vite.config.mjs'),
+    configFile: join(dashboardFolder, 'page/vite.config.mjs'),
     configLoader: 'native',
     plugins: [workspaceSources, collectInputs(inputs)],
   });
   writeFileSync(join(site, licensesFile), licensesOf(output.flatMap(({ moduleIds = [] }) => moduleIds)));
-  for (const path of filesIn(site).filter((file) => !file.endsWith('.woff2'))) {
+  for (const path of listFiles(site).filter((file) => !file.endsWith('.woff2'))) {
     const bytes = readFileSync(path);
     // Higher qualities cost seconds of each first start, and the dashboard is usually served over loopback.
     const params = { [constants.BROTLI_PARAM_QUALITY]: 6, [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length };

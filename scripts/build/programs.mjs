@@ -78,7 +78,7 @@ function loadingModule({ name, fileName, exports }) {
  * A plugin that generates a program's entry module, which first imports stacks.mjs for readable stack traces.
  * The library omits that import, so that it does not change stack traces in the user's process.
  */
-const entry = (name) => {
+const entryPlugin = (name) => {
   const path = JSON.stringify(sourcePath(programs[name]));
   const code =
     name === 'library' ? `export * from ${path};` : `import ${JSON.stringify(stacks)};\nimport ${path};`;
@@ -166,7 +166,7 @@ async function build(name) {
     checks: { bundlerTimings: false }, // Timing warnings only show a busy machine.
     tsconfig: false,
     transform: { typescript, target: 'es2023' },
-    plugins: [...programsIn(name).map(entry), workspaceSources, modulePaths, collectInputs(loaded)],
+    plugins: [...programsIn(name).map(entryPlugin), workspaceSources, modulePaths, collectInputs(loaded)],
     // Only entry modules have side effects, so other unused modules can be left out.
     treeshake: { moduleSideEffects: [{ test: /(?<!main)\.ts$/, sideEffects: false }] },
   });
@@ -207,8 +207,8 @@ function modulesFile(name) {
 }
 
 function isUpToDate(bundle) {
-  const exists = programsIn(bundle).every((name) => existsSync(join(output, `${name}.mjs`)));
-  return exists && inputsAreUnchanged(modulesFile(bundle));
+  const hasOutputs = programsIn(bundle).every((name) => existsSync(join(output, `${name}.mjs`)));
+  return hasOutputs && inputsAreUnchanged(modulesFile(bundle));
 }
 
 /** The texts of `kubectl explain` are plain CommonJS files, which programs load on demand. */

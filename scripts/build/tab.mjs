@@ -11,7 +11,7 @@ import { lazyParts } from './lazy-parts.mjs';
 import { licensesFile, licensesOf } from './licenses.mjs';
 import { readWithoutTypes, typescript, workspaceSources } from './sources.mjs';
 
-const folder = join(root, 'tab/dist/worker');
+const outputFolder = join(root, 'tab/dist/worker');
 const substituteOf = (name) => join(root, `tab/src/substitutes/${name}.ts`);
 const jqBinary = /jq-binary\.adapter\.ts$/;
 const stubPrefix = '\0stand-in:';
@@ -104,7 +104,7 @@ function throwingStubs(names, prefix = '') {
   return [`import { unavailable } from ${JSON.stringify(substituteOf('unavailable'))};`, ...lines].join('\n');
 }
 
-const globals = substituteOf('globals.adapter');
+const globalsModule = substituteOf('globals.adapter');
 const bundle = await rolldown({
   input: join(root, 'tab/src/worker-main.ts'),
   platform: 'browser',
@@ -119,7 +119,7 @@ const bundle = await rolldown({
     inject: {
       Buffer: [substituteOf('buffer'), 'Buffer'],
       ...Object.fromEntries(
-        ['process', 'setImmediate', 'clearImmediate'].map((name) => [name, [globals, name]]),
+        ['process', 'setImmediate', 'clearImmediate'].map((name) => [name, [globalsModule, name]]),
       ),
     },
   },
@@ -130,9 +130,9 @@ const bundle = await rolldown({
     ],
   },
 });
-rmSync(folder, { recursive: true, force: true });
+rmSync(outputFolder, { recursive: true, force: true });
 const { output } = await bundle.write({
-  dir: folder,
+  dir: outputFolder,
   entryFileNames: 'worker.js',
   chunkFileNames: 'part-[name].js',
   // Only a classic worker has importScripts().
@@ -145,7 +145,7 @@ await bundle.close();
 const re2js = join(root, 'node_modules/re2js/build/index.js');
 const patterns = await rolldown({ input: re2js, platform: 'browser' });
 await patterns.write({
-  file: join(folder, 'patterns.js'),
+  file: join(outputFolder, 'patterns.js'),
   format: 'iife',
   name: 're2js',
   strict: true,
@@ -156,13 +156,13 @@ const modules = output
   .flatMap((chunk) => Object.entries(chunk.modules))
   .filter(([, { renderedLength }]) => renderedLength > 0);
 writeFileSync(
-  join(folder, licensesFile),
+  join(outputFolder, licensesFile),
   licensesOf([re2js, ...modules.map(([id]) => id)]) + readFileSync(join(root, 'tab/jq-licenses.txt'), 'utf8'),
 );
-const descriptions = join(root, 'packages/api/dist/src/descriptions');
-const require = createRequire(join(descriptions, 'texts.js'));
-const textFiles = readdirSync(descriptions).flatMap((name) => (name.endsWith('.cjs') ? [`./${name}`] : []));
-writeFileSync(join(folder, 'texts.json'), JSON.stringify(textFiles.map((file) => [file, require(file)])));
+const descriptionsFolder = join(root, 'packages/api/dist/src/descriptions');
+const require = createRequire(join(descriptionsFolder, 'texts.js'));
+const textFiles = readdirSync(descriptionsFolder).flatMap((name) => (name.endsWith('.cjs') ? [`./${name}`] : []));
+writeFileSync(join(outputFolder, 'texts.json'), JSON.stringify(textFiles.map((file) => [file, require(file)])));
 if (process.argv.includes('--sizes')) printSizes();
 
 function printSizes() {

@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { findCycles, importsOf } from './import-circles.mjs';
 
-const forbidden = [
+const forbiddenPatterns = [
   {
     folders: ['host', 'cluster', 'features', 'actions'],
     pattern: /(?<!import \{ InvalidArgumentError \}) from 'commander'/,
@@ -21,17 +21,17 @@ export function* findCliViolations(sources) {
     if (!path.startsWith('cli/src/')) continue;
     const folder = path.split('/')[2];
     const lineOf = (index) => text.slice(0, index).split('\n').length;
-    for (const { folders, pattern, advice } of forbidden)
+    for (const { folders, pattern, advice } of forbiddenPatterns)
       if (folders.includes(folder) && pattern.test(text)) yield [path, lineOf(text.search(pattern)), advice];
     for (const { 1: command, index } of text.matchAll(/\bprogram\s*\.command\('([\w-]+)/g))
       if (folder !== 'commands' || basename(path, '.ts') !== command)
         yield [path, lineOf(index), `defines a command that belongs in cli/src/commands/${command}.ts`];
   }
-  for (const [firstFeature, ...otherFeatures] of findCycles(featureImports(sources)))
+  for (const [firstFeature, ...otherFeatures] of findCycles(buildFeatureGraph(sources)))
     yield [firstFeature, 1, `imports itself through ${otherFeatures.join(', ')}: move what they share to a folder below`];
 }
 
-function featureImports(sources) {
+function buildFeatureGraph(sources) {
   const featureOf = (path) => /^cli\/src\/features\/[\w-]+(?=\/)/.exec(path)?.[0];
   const imports = new Map();
   for (const [path, text] of sources) {

@@ -13,7 +13,7 @@ const pagePath =
   /(?<![\w./-]|\]\()(?:\.\.\/)*(docs\/[\w/-]+\.md|(?:\.ci|bench|cli|e2e|examples|packages|scripts|services|sim)\/[\w/-]*README\.md)#?((?<=#)[\w-]+)?/g;
 
 /** Yields `[path, line, message]`. */
-export function* docViolations(root) {
+export function* findDocViolations(root) {
   const files = textFiles(root);
   for (const path of files) {
     const text = readFileSync(join(root, path), 'utf8');
@@ -79,9 +79,9 @@ function findMentionedMembers(text) {
 
 /** Whether the file defines the name. A file that only imports or calls it would lead readers astray. */
 function isDefined(name, file) {
-  const declared = `(function\\*?|class|const|let|interface|type|get) ${name}\\b`;
+  const declarationPattern = `(function\\*?|class|const|let|interface|type|get) ${name}\\b`;
   const member = `^ +(static |readonly |async |\\*)*${name}(<.*>)?\\??([(:]| =)`;
-  return new RegExp(`${declared}|${member}`, 'm').test(readFileSync(file, 'utf8'));
+  return new RegExp(`${declarationPattern}|${member}`, 'm').test(readFileSync(file, 'utf8'));
 }
 
 /** Returns the anchors of a page's headings. A comment in a code block is not a heading. */

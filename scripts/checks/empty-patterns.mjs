@@ -23,12 +23,12 @@ export function emptyPatternLines(source) {
     Object.values(node).forEach(visit);
   };
   visit(parseAst(source, { lang: 'ts' }));
-  return patterns.flatMap(emptyArrays).map(({ start }) => source.slice(0, start).split('\n').length);
+  return patterns.flatMap(findEmptyArrays).map(({ start }) => source.slice(0, start).split('\n').length);
 }
 
-function emptyArrays(node) {
-  if (node?.type === 'ObjectExpression') return node.properties.flatMap(({ value }) => emptyArrays(value));
-  if (node?.type === 'ConditionalExpression') return [node.consequent, node.alternate].flatMap(emptyArrays);
+function findEmptyArrays(node) {
+  if (node?.type === 'ObjectExpression') return node.properties.flatMap(({ value }) => findEmptyArrays(value));
+  if (node?.type === 'ConditionalExpression') return [node.consequent, node.alternate].flatMap(findEmptyArrays);
   if (node?.type !== 'ArrayExpression') return [];
-  return node.elements.length === 0 ? [node] : node.elements.flatMap(emptyArrays);
+  return node.elements.length === 0 ? [node] : node.elements.flatMap(findEmptyArrays);
 }

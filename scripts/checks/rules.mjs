@@ -6,7 +6,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { findCliViolations } from './cli-rules.mjs';
-import { docViolations } from './docs.mjs';
+import { findDocViolations } from './docs.mjs';
 import { emptyPatternLines } from './empty-patterns.mjs';
 import { importCycles } from './import-circles.mjs';
 import { npxViolations } from './npx-downloads.mjs';
@@ -100,7 +100,7 @@ const typeEscapePattern = /: any\b|\bas any\b|\bas unknown as\b|@ts-(ignore|noch
  * Matches calls of Object and Reflect.get, which both return `any`. A Proxy trap that forwards a read to its
  * `target` is allowed.
  */
-const hiddenCast = /(?<![\w^])Object\(|\bReflect\.get\((?!target, )/;
+const hiddenCastPattern = /(?<![\w^])Object\(|\bReflect\.get\((?!target, )/;
 const helpersFile = 'packages/world/src/helpers.ts';
 const copiedHelperPattern =
   /(function |const )(isRecord|codeOf|messageOf|propertiesOf)( = )?\(\w+: unknown\)|instanceof Error \? \w+\.message : String\(/;
@@ -117,7 +117,7 @@ for (const workspace of [...nestedWorkspaces, ...topWorkspaces]) {
   if (!existsSync(join(root, workspace, 'package.json'))) continue;
   checkWorkspace(workspace);
 }
-for (const violation of [...findCliViolations(sources), ...npxViolations(root), ...docViolations(root)])
+for (const violation of [...findCliViolations(sources), ...npxViolations(root), ...findDocViolations(root)])
   report(...violation);
 for (const cycle of importCycles(sources))
   report(
@@ -230,7 +230,7 @@ function checkForbiddenPatterns(name, lines) {
       report(name, index + 1, 'promises later work: do it, or say what is not done in the docs');
     if (typeEscapePattern.test(line) && !isComment(line))
       report(name, index + 1, 'bypasses the type checker: give the value its real type');
-    if (hiddenCast.test(line) && !isComment(line))
+    if (hiddenCastPattern.test(line) && !isComment(line))
       report(name, index + 1, 'casts to any: use codeOf, propertiesOf or valueAt of @kubelab/world/helpers');
     if (copiedHelperPattern.test(line) && name !== helpersFile)
       report(name, index + 1, 'repeats a function of @kubelab/world/helpers: import it');

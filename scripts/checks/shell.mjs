@@ -8,12 +8,12 @@ import { root } from '../prepare.mjs';
  * Folders that are not searched. Hidden folders may hold cluster data, including scripts from container
  * images.
  */
-const foreignFolder = /^(\.|dist$|node_modules$)/;
+const skippedFolder = /^(\.|dist$|node_modules$)/;
 
 function scriptsBelow(folder) {
   return readdirSync(join(root, folder), { withFileTypes: true }).flatMap((file) => {
     const path = join(folder, file.name);
-    if (file.isDirectory()) return foreignFolder.test(file.name) ? [] : scriptsBelow(path);
+    if (file.isDirectory()) return skippedFolder.test(file.name) ? [] : scriptsBelow(path);
     return file.name.endsWith('.sh') ? [path] : [];
   });
 }

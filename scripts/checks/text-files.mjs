@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 const skipped = /^(\.(?!github$|ci$)|(dist|node_modules|coverage)$)/;
 /** Fixtures hold the output of earlier releases, which is never edited. */
-const fixture = /\/fixtures\/(?!.*README\.md$)/;
+const fixturePattern = /\/fixtures\/(?!.*README\.md$)/;
 const textFile = /\.(md|[cm]?[jt]sx?|ya?ml|json|sh|cmd|html|txt|py)$|^(kubelab|Dockerfile|\.ci\/[\w-]+)$/;
 
 /** Returns the paths of text files relative to `root`, without build output and fixtures. */
@@ -12,6 +12,6 @@ export function textFiles(root, folder = '.') {
     const path = join(folder, file.name);
     if (skipped.test(file.name)) return [];
     if (file.isDirectory()) return textFiles(root, path);
-    return file.isFile() && textFile.test(path) && !fixture.test(path) ? [path] : [];
+    return file.isFile() && textFile.test(path) && !fixturePattern.test(path) ? [path] : [];
   });
 }

@@ -44,7 +44,7 @@ const printedRoots =
     .map((name) => `io.k8s.api.${name}`);
 
 /** Returns the rows of the two tables in packages/api/src/generated/go-names.ts. */
-export function goNamesOf(schema, structs) {
+export function buildGoNameTables(schema, structs) {
   const printed = new Set(printedRoots);
   for (const name of printed) for (const { inner } of schema.get(name) ?? []) printed.add(inner);
   const buildRows = (typeNames, fieldsOf) =>

@@ -9,13 +9,13 @@ const readUint64 = (binary, offset) => binary.readUInt32LE(offset) + binary.read
  * headers.
  */
 function section(binary, name) {
-  const headers = Array.from({ length: binary.readUInt16LE(60) }, (_, at) => readUint64(binary, 40) + at * 64);
-  const nameTableOffset = readUint64(binary, headers[binary.readUInt16LE(62)] + 24);
-  const header = headers.find((at) => {
+  const headerOffsets = Array.from({ length: binary.readUInt16LE(60) }, (_, at) => readUint64(binary, 40) + at * 64);
+  const nameTableOffset = readUint64(binary, headerOffsets[binary.readUInt16LE(62)] + 24);
+  const headerOffset = headerOffsets.find((at) => {
     const start = nameTableOffset + binary.readUInt32LE(at);
     return binary.toString('latin1', start, binary.indexOf(0, start)) === name;
   });
-  return { address: readUint64(binary, header + 16), offset: readUint64(binary, header + 24), size: readUint64(binary, header + 32) };
+  return { address: readUint64(binary, headerOffset + 16), offset: readUint64(binary, headerOffset + 24), size: readUint64(binary, headerOffset + 32) };
 }
 
 /** Reads a string that is prefixed with its length, a varint of one or two bytes. */
@@ -32,24 +32,24 @@ function textAt(binary, offset) {
  */
 export function readStructs(binary) {
   const dataSection = section(binary, '.data.rel.ro');
-  const follow = (pointer) => readUint64(binary, pointer) - dataSection.address + dataSection.offset;
+  const dereference = (pointer) => readUint64(binary, pointer) - dataSection.address + dataSection.offset;
   const kindOf = (type) => binary[type + 23] & 31;
   const nameAt = (offset) => textAt(binary, dataSection.offset + binary.readInt32LE(offset) + 1).text;
   const fieldAt = (offset) => {
-    const [flags, type] = [binary[follow(offset)], follow(offset + 8)];
-    const { text: name, end } = textAt(binary, follow(offset) + 1);
+    const [flags, type] = [binary[dereference(offset)], dereference(offset + 8)];
+    const { text: name, end } = textAt(binary, dereference(offset) + 1);
     const json = flags & 2 ? /json:"([^"]*)"/.exec(textAt(binary, end).text)?.[1].split(',') : undefined;
     const kind = kindOf(type);
     if (flags & 8 && kind === goKinds.struct && !json?.[0] && name !== 'ObjectMeta') return fieldsOf(type);
     return { name, json, kind, typeName: nameAt(type + 40).replace(/^\*+/, '') };
   };
   const fieldsOf = (struct) =>
-    Array.from({ length: readUint64(binary, struct + 64) }, (_, at) => fieldAt(follow(struct + 56) + at * 24)).flat();
+    Array.from({ length: readUint64(binary, struct + 64) }, (_, at) => fieldAt(dereference(struct + 56) + at * 24)).flat();
 
   const structs = new Map();
   // The fields of a named struct follow its header directly.
   for (let type = dataSection.offset; type < dataSection.offset + dataSection.size - 96; type += 8) {
-    if (kindOf(type) !== goKinds.struct || follow(type + 56) !== type + 96) continue;
+    if (kindOf(type) !== goKinds.struct || dereference(type + 56) !== type + 96) continue;
     const packagePath = nameAt(type + 80)
       .replace('k8s.io', 'io.k8s')
       .replaceAll('/', '.');

@@ -4,8 +4,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 
-const folders = String.raw`(\w+/v\d+|pkg/apis/(meta|apiextensions|apiregistration)/v1|pkg/version)`;
-const typeFile = new RegExp(`^${folders}/(types|types_jsonschema|group_version|watch|register)\\.go$`);
+const folderPattern = String.raw`(\w+/v\d+|pkg/apis/(meta|apiextensions|apiregistration)/v1|pkg/version)`;
+const typeFile = new RegExp(`^${folderPattern}/(types|types_jsonschema|group_version|watch|register)\\.go$`);
 /**
  * Matches a field with an alpha or beta type. Such fields can be skipped, because they occur only inside
  * dropped fields.
@@ -15,9 +15,9 @@ const outputBytesMax = 2 ** 26;
 
 export const shortName = (name) => name.slice(name.lastIndexOf('.') + 1);
 export const packageOf = (name) => name.slice(0, name.lastIndexOf('.'));
-const dotted = (path) => path.replace('k8s.io', 'io.k8s').replaceAll('/', '.');
+const toOpenApiName = (path) => path.replace('k8s.io', 'io.k8s').replaceAll('/', '.');
 
-export function git(repository, ...args) {
+export function runGit(repository, ...args) {
   return execFileSync('git', ['-C', repository, ...args], { maxBuffer: outputBytesMax });
 }
 
@@ -31,10 +31,10 @@ export function readSources(folder, commits) {
   const aliases = ['UID', 'NodeName'].map((name) => [`io.k8s.apimachinery.pkg.types.${name}`, 'string']);
   const sources = { structs: new Map(), aliases: new Map(aliases), groups: new Map() };
   for (const [name, commit] of Object.entries(commits)) {
-    const readGitOutput = (...args) => git(join(folder, name), ...args).toString();
+    const readGitOutput = (...args) => runGit(join(folder, name), ...args).toString();
     for (const path of readGitOutput('ls-tree', '-r', '--name-only', commit).split('\n'))
       if (typeFile.test(path))
-        parseGoFile(sources, dotted(`k8s.io/${name}/${dirname(path)}`), readGitOutput('show', `${commit}:${path}`));
+        parseGoFile(sources, toOpenApiName(`k8s.io/${name}/${dirname(path)}`), readGitOutput('show', `${commit}:${path}`));
   }
   return sources;
 }
@@ -67,7 +67,7 @@ function parseGoFile({ structs, aliases, groups }, packagePath, text) {
  */
 function qualifier(packagePath, text) {
   const importMatches = [...text.matchAll(/^(?:import |\t)(\w+ )?"(k8s\.io\/.*?(\w+))"/gm)];
-  const imports = new Map(importMatches.map(([, alias, path, packageName]) => [alias?.trim() ?? packageName, dotted(path)]));
+  const imports = new Map(importMatches.map(([, alias, path, packageName]) => [alias?.trim() ?? packageName, toOpenApiName(path)]));
   return (type) =>
     type
       .replace(/map\[[\w.]+\]/g, '{}')

@@ -31,7 +31,7 @@ export function interfacesOf(schema, resources) {
     ...unstoredKinds,
   ];
   const interfaceNames = namesOf(schema, kinds);
-  const declare = ([type, name]) => {
+  const formatInterface = ([type, name]) => {
     const isKind = kinds.includes(type);
     const fields = sortedFields(schema.get(type)).filter(
       ({ name }) => !(isKind && inheritedFields.includes(name)),
@@ -42,7 +42,7 @@ export function interfacesOf(schema, resources) {
     });
     return `export interface ${name}${isKind ? ' extends KubeObject' : ''} {\n${lines.join('\n')}\n}\n`;
   };
-  const declarations = [...interfaceNames].filter(([, name]) => !handwrittenTypes.includes(name)).map(declare);
+  const declarations = [...interfaceNames].filter(([, name]) => !handwrittenTypes.includes(name)).map(formatInterface);
   return `import type { KubeObject, ObjectMeta } from '../contract.js';\n\n${declarations.join('\n')}`;
 }
 

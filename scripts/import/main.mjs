@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../prepare.mjs';
-import { goNamesOf } from './go-names.mjs';
+import { buildGoNameTables } from './go-names.mjs';
 import { readStructs } from './go-reflection.mjs';
 import { hasCommit, readSources, shortName } from './go-sources.mjs';
 import { interfacesOf } from './interfaces.mjs';
@@ -72,7 +72,7 @@ const versions = Object.entries(inputs.commits).map(([name, commits]) => {
 const [previous, newest] = versions.slice(-2);
 const schema = withHistory(versions);
 const resources = resourcesOf(newest.sources).sort((a, b) => (a.row < b.row ? -1 : 1));
-const goNames = goNamesOf(schema, readStructs(program));
+const goNames = buildGoNameTables(schema, readStructs(program));
 const schemaRows = [...schema].map(([type, fields]) => [type, sortedFields(fields).map(formatField).join(';')]);
 const lateKinds = resources.filter(({ type }) => !versions[0].schema.has(type));
 const generatedSources = {

@@ -21,12 +21,12 @@ export function messagesOf(sources, schema) {
   });
 }
 
-function formatField(sources, field, history = []) {
+function formatField(sources, field, schemaFields = []) {
   const { protobuf } = field.tags;
   const { prefix, name } = resolve(sources, field.type, wrapped);
   // A struct field that a later Kubernetes version added counts as a pointer, so that earlier versions do not
   // write it as an empty message.
-  const isAdded = history.some(({ name, since, inner }) => name === field.name && since && inner);
+  const isAdded = schemaFields.some(({ name, since, inner }) => name === field.name && since && inner);
   const type = `${prefix || (isAdded ? '*' : '')}${shortName(name)}`.replace(/\{\}(.*)/, '{$1}');
   const jsonName = field.isInline ? '^' : field.name || /name=(\w+)/.exec(protobuf)[1];
   // A map cannot hold lists, so each is wrapped like an ExtraValue.

@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { compile } from '../prepare.mjs';
-import { git } from './go-sources.mjs';
+import { runGit } from './go-sources.mjs';
 
 const [clonesFolder] = process.argv.slice(2);
 if (clonesFolder === undefined) {
@@ -30,18 +30,18 @@ function findDifferences(kind, cluster, readFormat) {
     'decoded protobuf': decodeProtobuf(protobuf),
     'encoded protobuf': decodeProtobuf(encodeProtobuf(object)),
   };
-  const differing = Object.keys(valuesByFormat).filter((form) => !api.deepEqual(decode(valuesByFormat[form]).object, object));
+  const differingFormats = Object.keys(valuesByFormat).filter((format) => !api.deepEqual(decode(valuesByFormat[format]).object, object));
   if (unknownFields.length === 0 && !protobuf.equals(encodeProtobuf(object)))
-    differing.push('a byte of protobuf');
+    differingFormats.push('a byte of protobuf');
   return [
     ...unknownFields.filter((field) => !ignoredFields.test(`.${field}`)).map((field) => `${field} is unknown`),
-    ...differing.map((form) => `${form} differs`),
+    ...differingFormats.map((format) => `${format} differs`),
   ];
 }
 
 for (const [version, { api: commit }] of Object.entries(commits)) {
   const cluster = { kubernetesVersion: api.parseVersion(version) };
-  const show = (name) => git(join(clonesFolder, 'api'), 'show', `${commit}:testdata/HEAD/${name}`);
+  const show = (name) => runGit(join(clonesFolder, 'api'), 'show', `${commit}:testdata/HEAD/${name}`);
   const sampleFiles = show('').toString().split('\n');
   const sampleNameOf = ({ group, version, kind }) => `${group || 'core'}.${version}.${kind}`;
   const served = api.groupVersions(cluster).flatMap(({ kinds }) => kinds);
@@ -49,7 +49,7 @@ for (const [version, { api: commit }] of Object.entries(commits)) {
     sampleFiles.includes(`${sampleNameOf(kind)}.json`),
   );
   const differences = kinds.flatMap((kind) =>
-    findDifferences(kind, cluster, (form) => show(`${sampleNameOf(kind)}.${form}`)).map(
+    findDifferences(kind, cluster, (format) => show(`${sampleNameOf(kind)}.${format}`)).map(
       (difference) => `${sampleNameOf(kind)}: ${difference}`,
     ),
   );

@@ -33,14 +33,14 @@ export function schemaOf(sources) {
   const typeNames = new Set([...kinds.filter((name) => sources.structs.has(name)), ...otherRoots]);
   const schema = new Map();
   for (const name of typeNames) {
-    const fields = jsonFields(sources, name).map((field) => fieldOf(sources, field));
+    const fields = jsonFields(sources, name).map((field) => toSchemaField(sources, field));
     schema.set(name, fields);
     for (const { inner } of fields) if (inner !== undefined) typeNames.add(inner);
   }
   return schema;
 }
 
-function fieldOf(sources, field) {
+function toSchemaField(sources, field) {
   const { prefix, name } = resolve(sources, field.type);
   const scalar = untyped.test(name) ? 'any' : scalars[shortName(name)];
   const inner = scalar === undefined && name !== 'byte' ? name : undefined;
@@ -125,6 +125,6 @@ export const sortedFields = (fields) => fields.toSorted((a, b) => (a.name < b.na
 
 /** `name type [required] [map=KEYS|set|atomic] [merge=KEY] [strategy=S] [since=MINOR] [requiredIn=MINORS]` */
 export function formatField({ name, type, isRequired, requiredIn, merging, since }) {
-  const history = [since && `since=${since}`, requiredIn.length > 0 && `requiredIn=${requiredIn.join(',')}`];
-  return [name, type, isRequired && 'required', ...merging, ...history].filter(Boolean).join(' ');
+  const versionTags = [since && `since=${since}`, requiredIn.length > 0 && `requiredIn=${requiredIn.join(',')}`];
+  return [name, type, isRequired && 'required', ...merging, ...versionTags].filter(Boolean).join(' ');
 }

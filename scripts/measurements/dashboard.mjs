@@ -5,15 +5,15 @@
 // cluster's real load.
 import { execFileSync } from 'node:child_process';
 import { chromium } from 'playwright-core';
-import { entry } from '../prepare.mjs';
+import { entryPointOf } from '../prepare.mjs';
 
 const [dataDirectory = '.kubelab', rate = '1000'] = process.argv.slice(2);
 const executablePath = process.env.KUBELAB_CHROMIUM ?? '/usr/bin/chromium';
-const framesPerSecond = 10;
+const updatesPerSecond = 10;
 const measuredMs = 10_000;
 const loads = 5;
 const linkOf = () =>
-  execFileSync(process.execPath, [entry('cli'), '--data', dataDirectory, 'dashboard'])
+  execFileSync(process.execPath, [entryPointOf('cli'), '--data', dataDirectory, 'dashboard'])
     .toString()
     .trim();
 
@@ -47,7 +47,7 @@ const edges = [
 
 const browser = await chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] });
 /** The first visit: the browser is running and has an empty cache, and a link signs the user in. */
-async function firstLoad() {
+async function measureFirstLoad() {
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
   const page = await context.newPage();
   page.setDefaultTimeout(90_000);
@@ -71,14 +71,14 @@ async function firstLoad() {
   return { context, page, devtools };
 }
 
-for (let load = 1; load < loads; load += 1) await (await firstLoad()).context.close();
-const { page, devtools } = await firstLoad();
+for (let load = 1; load < loads; load += 1) await (await measureFirstLoad()).context.close();
+const { page, devtools } = await measureFirstLoad();
 // Measures thread CPU time, which other work on the machine hardly affects.
 await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
 
 await page.routeWebSocket('**/dashboard/live', (socket) => {
   const server = socket.connectToServer();
-  const perEdge = Math.max(1, Math.round(Number(rate) / framesPerSecond / edges.length));
+  const perEdge = Math.max(1, Math.round(Number(rate) / updatesPerSecond / edges.length));
   const nameTables = { edges: { first: 0, names: edges }, kinds: { first: 0, names: kinds } };
   const noNewNames = { edges: { first: 0, names: [] }, kinds: { first: 0, names: [] } };
   let isFirst = true;
@@ -88,29 +88,29 @@ await page.routeWebSocket('**/dashboard/live', (socket) => {
   });
   const timer = setInterval(() => {
     const flow = [];
-    const count = Math.round(Number(rate) / framesPerSecond / perEdge);
+    const count = Math.round(Number(rate) / updatesPerSecond / perEdge);
     for (let at = 0; at < count; at += 1) flow.push(at % edges.length, at % kinds.length, perEdge, 400);
     socket.send(JSON.stringify({ traffic: { ...(isFirst ? nameTables : noNewNames), flow } }));
     isFirst = false;
-  }, 1_000 / framesPerSecond);
+  }, 1_000 / updatesPerSecond);
   socket.onClose(() => clearInterval(timer));
 });
 await page.reload();
 await page.locator('[data-component=etcd-raft-0]').waitFor();
 await page.waitForTimeout(4_000);
 const sample = async () => {
-  const drawn = await page.locator('canvas').evaluate((canvas) => Number(Reflect.get(canvas, 'framesDrawn')));
+  const framesDrawn = await page.locator('canvas').evaluate((canvas) => Number(Reflect.get(canvas, 'framesDrawn')));
   const { metrics } = await devtools.send('Performance.getMetrics');
   const busySeconds = metrics.find(({ name }) => name === 'TaskDuration')?.value ?? 0;
-  return { drawn, busyMs: busySeconds * 1_000, atMs: performance.now() };
+  return { drawn: framesDrawn, busyMs: busySeconds * 1_000, atMs: performance.now() };
 };
 const startSample = await sample();
 await page.waitForTimeout(measuredMs);
 const endSample = await sample();
 const seconds = (endSample.atMs - startSample.atMs) / 1_000;
-const frames = endSample.drawn - startSample.drawn;
+const frameCount = endSample.drawn - startSample.drawn;
 const displayedRate = await page.locator('.view-head .badge').first().textContent();
 console.log(
-  `topology: ${(frames / seconds).toFixed(1)} frames/s at ${displayedRate}; ${((endSample.busyMs - startSample.busyMs) / frames).toFixed(2)} ms of the page's thread a frame`,
+  `topology: ${(frameCount / seconds).toFixed(1)} frames/s at ${displayedRate}; ${((endSample.busyMs - startSample.busyMs) / frameCount).toFixed(2)} ms of the page's thread a frame`,
 );
 await browser.close();

@@ -21,7 +21,7 @@ prepare();
 // The parser is installed by prepare().
 const { compileWithSwitches, mutantsOf } = await import('./mutants.mjs');
 
-const files = filesIn('src', area.sources).filter(({ path }) => path.includes(pathFilter));
+const files = readAreaFiles('src', area.sources).filter(({ path }) => path.includes(pathFilter));
 const allMutants = files
   .flatMap(({ path, source }) =>
     mutantsOf(path, source).map((mutant, position) => ({ path, rank: rankOf(path, position), ...mutant })),
@@ -36,7 +36,7 @@ const modules = files.map(({ path, source, url }) => {
   const mutants = sample.filter((mutant) => mutant.path === path);
   return [url, compileWithSwitches(path, source, mutants)];
 });
-const testUrls = filesIn('test', area.tests)
+const testUrls = readAreaFiles('test', area.tests)
   .filter(({ path }) => /(?<!\.long)\.test\.ts$/.test(path))
   .map(({ url }) => url);
 
@@ -61,7 +61,7 @@ function rankOf(path, position) {
     .readUInt32BE();
 }
 
-function filesIn(folder, pattern) {
+function readAreaFiles(folder, pattern) {
   return readdirSync(join(root, area.workspace, folder), { recursive: true })
     .filter((name) => name.endsWith('.ts') && pattern.test(name))
     .sort()

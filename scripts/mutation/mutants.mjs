@@ -48,8 +48,8 @@ function replacementsIn(node, textOf) {
       const operator = oppositeOf.get(node.operator);
       if (operator === undefined) return [];
       const [left, right] = [textOf(node.left), textOf(node.right)];
-      const halves = node.type === 'LogicalExpression' ? [left, right] : [];
-      return [`(${left}) ${operator} (${right})`, ...halves].map((text) => [node, text]);
+      const operands = node.type === 'LogicalExpression' ? [left, right] : [];
+      return [`(${left}) ${operator} (${right})`, ...operands].map((text) => [node, text]);
     }
     case 'CallExpression': {
       const { object, property, optional } = node.callee;

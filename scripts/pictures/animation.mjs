@@ -21,7 +21,7 @@ const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, col
 page.setDefaultTimeout(300_000);
 const press = (name) => page.getByRole('button', { name }).dispatchEvent('click');
 const readyPods = () => page.locator('.pod-ready').evaluateAll((pods) => pods.map((pod) => pod.dataset.pod));
-const frames = [];
+const frameArgs = [];
 try {
   await page.goto(`${site.url}#/start/2?seed=1`);
   await page.locator('.command:enabled').first().waitFor();
@@ -39,7 +39,7 @@ try {
   await press('Close the details');
   await recordScene(async () => (await readyPods()).some((uid) => !initialPodUids.includes(uid)));
   await recordScene((ms) => ms > 3_000);
-  execFileSync('img2webp', ['-kmax', '0', '-lossy', '-q', '50', ...frames.flat(), '-o', output]);
+  execFileSync('img2webp', ['-kmax', '0', '-lossy', '-q', '50', ...frameArgs.flat(), '-o', output]);
 } finally {
   await browser.close();
   site.close();
@@ -52,12 +52,12 @@ async function recordScene(isOver) {
   const startMs = await readClusterTimeMs();
   for (let nowMs = startMs; !(await isOver(nowMs - startMs)); ) {
     if (nowMs - startMs > sceneMsMax) throw new Error(`a scene did not end within ${sceneMsMax} ms`);
-    const path = join(scratch, `${frames.length}.png`);
+    const path = join(scratch, `${frameArgs.length}.png`);
     // Crops out the time bar, because it would show the slow-motion speed.
     await page.screenshot({ path, clip: await page.locator('main').boundingBox() });
     while ((await readClusterTimeMs()) < nowMs + frameMsMin) await page.waitForTimeout(200);
     const endMs = await readClusterTimeMs();
-    frames.push(['-d', String(endMs - nowMs), path]);
+    frameArgs.push(['-d', String(endMs - nowMs), path]);
     nowMs = endMs;
   }
 }

@@ -7,13 +7,13 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { launchChromium } from '../../e2e/dist/src/browser.js';
 import { serveSite } from '../../e2e/dist/src/site-server.js';
-import { entry, root } from '../prepare.mjs';
+import { entryPointOf, root } from '../prepare.mjs';
 
 const [dataDirectory = '.kubelab', ...selectedViews] = process.argv.slice(2);
-const folder = join(root, 'docs/images');
+const imageFolder = join(root, 'docs/images');
 const quality = 0.8;
 const kubelab = (args, input = '') =>
-  execFileSync(process.execPath, [entry('cli'), '--data', dataDirectory, ...args], { input })
+  execFileSync(process.execPath, [entryPointOf('cli'), '--data', dataDirectory, ...args], { input })
     .toString()
     .trim();
 
@@ -170,7 +170,7 @@ const needsCluster = Object.keys(views).some(isSelected);
 const site = await serveSite();
 const link = needsCluster ? kubelab(['dashboard']) : site.url;
 const { origin } = new URL(link);
-mkdirSync(folder, { recursive: true });
+mkdirSync(imageFolder, { recursive: true });
 if (needsCluster)
   kubelab(
     ['kubectl', 'apply', '-f', '-'],
@@ -203,7 +203,7 @@ for (const [name, show] of Object.entries({ ...views, ...tabViews })) {
     await page.mouse.move(1, 1);
     await page.waitForTimeout(600);
     const png = await page.screenshot({ timeout: 60_000 });
-    writeFileSync(join(folder, `page-${name}-${colorScheme}.webp`), await convertToWebp(png));
+    writeFileSync(join(imageFolder, `page-${name}-${colorScheme}.webp`), await convertToWebp(png));
     console.log(`${name} ${colorScheme}`);
   }
 }

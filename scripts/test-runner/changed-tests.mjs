@@ -35,7 +35,7 @@ export const testsOf = (graph) =>
  * @type {(root: string, commit: string) => string[]}
  */
 export function changedFiles(root, commit) {
-  const git = (/** @type {string[]} */ ...args) => {
+  const runGit = (/** @type {string[]} */ ...args) => {
     const { status, stdout, stderr, error } = spawnSync('git', args, { cwd: root, encoding: 'utf8' });
     if (status !== 0)
       throw new Error(
@@ -44,8 +44,8 @@ export function changedFiles(root, commit) {
     return stdout.split('\0').filter(Boolean);
   };
   return [
-    ...git('diff', '-z', '--name-only', '--no-renames', '--relative', '--end-of-options', commit, '--'),
-    ...git('ls-files', '-z', '--others', '--exclude-standard'),
+    ...runGit('diff', '-z', '--name-only', '--no-renames', '--relative', '--end-of-options', commit, '--'),
+    ...runGit('ls-files', '-z', '--others', '--exclude-standard'),
   ];
 }
 
@@ -73,7 +73,7 @@ export function testsForChange(graph, changedPaths) {
   const near = tests.filter((test) => !isLong(test) && isNear(test));
   const clusters = tests.filter((test) => !isLong(test) && !isNear(test));
   const steps = Object.entries(stepEntries)
-    .filter(([, entry]) => [...reached].some((path) => entry.test(path)))
+    .filter(([, entryPattern]) => [...reached].some((path) => entryPattern.test(path)))
     .map(([name]) => name);
   if (long.length > 0) steps.unshift('long');
   if (clusters.length > 0) steps.unshift('test');

@@ -33,18 +33,18 @@ export class FileGraph {
 
   /**
    * @param {string} root
-   * @param {readonly string[]} [deleted] Deleted files that other files may still refer to.
+   * @param {readonly string[]} [deletedFiles] Deleted files that other files may still refer to.
    */
-  constructor(root, deleted = []) {
+  constructor(root, deletedFiles = []) {
     this.files = new Set(filesBelow(root, ''));
     const read = (/** @type {string} */ path) => readFileSync(join(root, path), 'utf8');
-    const exported = exportedFiles([...this.files], read);
-    const knownFiles = new Set([...this.files, ...deleted]);
+    const packageExports = exportedFiles([...this.files], read);
+    const knownFiles = new Set([...this.files, ...deletedFiles]);
     for (const file of this.files) {
       if (bundledEntry.test(file) || bundledData.test(file)) this.#addDependency(file, bundles);
       if (!isCode(file)) continue;
       const text = read(file);
-      for (const path of [...importedPaths(file, text, exported), ...pathsInStrings(file, text)])
+      for (const path of [...importedPaths(file, text, packageExports), ...pathsInStrings(file, text)])
         this.#addDependency(sourcesOf(path).find((source) => knownFiles.has(source)) ?? path, file);
     }
   }
@@ -57,7 +57,7 @@ export class FileGraph {
     // Code uses these folders only as a prefix of other paths, so it does not depend on all their contents.
     const isBase = (/** @type {string} */ folder) =>
       ['packages', 'services'].includes(folder) || this.files.has(`${folder}/package.json`);
-    const dependents = new Set([...paths, ...paths.flatMap(foldersOf).filter((folder) => !isBase(folder))]);
+    const dependents = new Set([...paths, ...paths.flatMap(ancestorFolders).filter((folder) => !isBase(folder))]);
     for (const path of dependents) for (const user of this.#users.get(path) ?? []) dependents.add(user);
     return dependents;
   }
@@ -84,7 +84,7 @@ function filesBelow(root, folder) {
  * source files, which are referenced individually.
  * @type {(path: string) => string[]}
  */
-function foldersOf(path) {
+function ancestorFolders(path) {
   if (/\.tsx?$/.test(path) && !path.startsWith('examples/')) return [];
   const segments = path.split('/');
   return segments.slice(1).map((_, at) => segments.slice(0, at + 1).join('/'));
@@ -95,13 +95,13 @@ function foldersOf(path) {
  * @type {(files: string[], read: (path: string) => string) => Map<string, string>}
  */
 function exportedFiles(files, read) {
-  const exported = new Map();
+  const packageExports = new Map();
   for (const file of files.filter((path) => path === `${workspaceOf(path)}/package.json`)) {
     const { name, exports = {} } = JSON.parse(read(file));
     for (const [subpath, target] of Object.entries(exports))
-      exported.set(join(name, subpath), join(dirname(file), target.default ?? target));
+      packageExports.set(join(name, subpath), join(dirname(file), target.default ?? target));
   }
-  return exported;
+  return packageExports;
 }
 
 /** @type {(path: string) => string[]} */
@@ -114,11 +114,11 @@ function sourcesOf(path) {
  * Imports of types are left out: the compiler checks those.
  * @type {(file: string, text: string, exported: Map<string, string>) => string[]}
  */
-function importedPaths(file, text, exported) {
+function importedPaths(file, text, packageExports) {
   const imports = /^(?:import|export) (?!type )[\w\s{},*$]*from '([^']+)'|\bimport[ (]\s*'([^']+)'/gm;
-  return [...text.matchAll(imports)].flatMap(([, fixed = '', name = fixed]) => {
+  return [...text.matchAll(imports)].flatMap(([, staticName = '', name = staticName]) => {
     if (name.startsWith('.')) return [join(dirname(file), name)];
-    for (const [pattern, target] of exported) {
+    for (const [pattern, target] of packageExports) {
       if (pattern === name) return [target];
       if (pattern.endsWith('*') && name.startsWith(pattern.slice(0, -1)))
         return [target.replace('*', name.slice(pattern.length - 1))];

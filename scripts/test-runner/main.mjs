@@ -154,16 +154,16 @@ function messageOf(error) {
 
 function parseArgsOrExit() {
   const jobs = Math.max(1, Math.min(availableParallelism(), Math.round(totalmem() / jobBytes)));
-  const flag = /** @type {const} */ ({ type: 'boolean', default: false });
+  const booleanOption = /** @type {const} */ ({ type: 'boolean', default: false });
   const options = /** @type {const} */ ({
     jobs: { type: 'string', default: String(jobs) },
     again: { type: 'string', default: '0' },
     time: { type: 'string' },
-    changed: flag,
-    long: flag,
-    list: flag,
-    isolate: flag,
-    help: flag,
+    changed: booleanOption,
+    long: booleanOption,
+    list: booleanOption,
+    isolate: booleanOption,
+    help: booleanOption,
   });
   const args = process.argv.slice(2).flatMap((word) => /^(--changed)=(.*)/.exec(word)?.slice(1) ?? word);
   try {

@@ -9,9 +9,9 @@ const inDocker = `With Docker, run this in the checkout to test the last commit:
  */
 export function platformAdvice(platform, hasSelection) {
   if (platform === 'linux' || (platform !== 'win32' && hasSelection)) return undefined;
-  const here =
+  const nativeAdvice =
     platform === 'win32'
       ? 'On Windows, clone the repository in WSL 2, and run npm test there.'
       : 'Tests that start no pods can be selected by path:\n  npm test -- packages/api services/scheduler';
-  return ['The test suite needs Linux, because it starts pods.', here, inDocker].join('\n\n');
+  return ['The test suite needs Linux, because it starts pods.', nativeAdvice, inDocker].join('\n\n');
 }

@@ -10,10 +10,10 @@ import { runFile, runGroup } from './test-process.mjs';
 export function testEnvironment() {
   // Each start of Node.js would read these certificates, for 60 ms or more. Only npm needs them (e2e/src/npm.ts).
   const { NODE_EXTRA_CA_CERTS, ...rest } = process.env;
-  const forNpm = NODE_EXTRA_CA_CERTS === undefined ? {} : { KUBELAB_NPM_CA_CERTS: NODE_EXTRA_CA_CERTS };
+  const npmEnv = NODE_EXTRA_CA_CERTS === undefined ? {} : { KUBELAB_NPM_CA_CERTS: NODE_EXTRA_CA_CERTS };
   // With fewer garbage collections, kubectl, etcdctl and docker need less CPU time.
   // Tests must not fill the image cache of the user who runs them.
-  return { GOGC: '400', ...rest, ...forNpm, KUBELAB_IMAGE_CACHE: 'off' };
+  return { GOGC: '400', ...rest, ...npmEnv, KUBELAB_IMAGE_CACHE: 'off' };
 }
 
 /**
@@ -29,7 +29,7 @@ export async function runTests(files, options) {
   const results = [];
   const tree = new ProcessTree();
   /** @type {(groups: string[][], mayRetry: boolean) => Promise<string[]>} */
-  const failuresOf = async (groups, mayRetry) => {
+  const runAndListFailures = async (groups, mayRetry) => {
     const firstResultIndex = results.length;
     await runGroups(groups, { ...options, tree, live: files.length === 1 }, (reported) => {
       if (tree.isInterrupted) return;
@@ -41,12 +41,12 @@ export async function runTests(files, options) {
     if (tree.isInterrupted) await new Promise(() => {});
     return results.slice(firstResultIndex).flatMap(({ ok, file }) => (ok ? [] : [file]));
   };
-  const failedFiles = new Set(await failuresOf(grouped(files, options), retriedFilesMax > 0));
+  const failedFiles = new Set(await runAndListFailures(groupFiles(files, options), retriedFilesMax > 0));
   const retries = failedFiles.size <= retriedFilesMax;
   for (const file of retriedFilesMax > 0 ? failedFiles : []) {
     if (!retries) {
       console.log(`not ok - ${file}, see above: too many files failed to retry them`);
-    } else if ((await failuresOf([[file]], false)).length === 0) {
+    } else if ((await runAndListFailures([[file]], false)).length === 0) {
       console.log(`# FLAKY: ${file} failed, and then passed alone`);
       failedFiles.delete(file);
     }
@@ -111,7 +111,7 @@ function applySkipPolicy(result, env) {
  * at the end would run alone.
  * @type {(files: string[], options: RunOptions) => string[][]}
  */
-function grouped(files, { groupOf, setUpOf = () => undefined, isolate, jobs }) {
+function groupFiles(files, { groupOf, setUpOf = () => undefined, isolate, jobs }) {
   /** @type {Map<string, string[]>} */
   const groups = new Map();
   for (const file of files) {

@@ -26,7 +26,7 @@ const speedFlags = [
 const largeYoungHeap = '--max-semi-space-size=64';
 const outputCharactersMax = 50_000_000;
 /** group-main.mjs prints this after each file. */
-const endOfFile = /^# end of file (\{.*\})\n/m;
+const endOfFileMarker = /^# end of file (\{.*\})\n/m;
 /** With autogroups, Linux gives each new session the default priority, even under `nice` (sched(7)). */
 const inheritPriority =
   getPriority() > 0 ? `{ echo ${getPriority()} >/proc/self/autogroup; } 2>/dev/null; ` : '';
@@ -77,7 +77,7 @@ export async function runGroup(files, options, onResult) {
   const args = [largeYoungHeap, 'scripts/test-runner/group-main.mjs', String(limitSeconds), ...files];
   const child = startNode(args, { ...options, fileCount: files.length }, (text) => {
     output += text;
-    for (let marker = endOfFile.exec(output); marker !== null; marker = endOfFile.exec(output)) {
+    for (let marker = endOfFileMarker.exec(output); marker !== null; marker = endOfFileMarker.exec(output)) {
       child.restartTimeout();
       finishFile({ output: output.slice(0, marker.index), ...JSON.parse(marker[1] ?? '') });
       output = output.slice(marker.index + marker[0].length);

@@ -76,7 +76,7 @@ export class SimulatedStore {
   readonly #startCounts = new Map<string, number>();
   #joinCount = 0;
   /** Hashes of the replicated state by applied index. They must be equal on all members. */
-  readonly #hashes = new Map<number, { readonly hash: string; readonly memberName: string }>();
+  readonly #hashByIndex = new Map<number, { readonly hash: string; readonly memberName: string }>();
   /** The timeline of the run, one line per event. */
   readonly story: string[] = [];
   readonly electedAtMs: number[] = [];
@@ -205,9 +205,9 @@ export class SimulatedStore {
   rot(name: string, position: number): string | undefined {
     const member = this.#members.get(name);
     if (member === undefined) return undefined;
-    const flipped = this.#simulation.rot(name, `${directoryOf(member)}/wal`, position);
-    member.rotten = flipped !== undefined;
-    return flipped && `a bit of ${flipped.path} at byte ${flipped.position} of ${name} flipped`;
+    const flippedBit = this.#simulation.rot(name, `${directoryOf(member)}/wal`, position);
+    member.rotten = flippedBit !== undefined;
+    return flippedBit && `a bit of ${flippedBit.path} at byte ${flippedBit.position} of ${name} flipped`;
   }
 
   /* ------------------------------------------------------------ clients */
@@ -216,7 +216,7 @@ export class SimulatedStore {
   client(name: string, only?: string): { readonly world: World; readonly store: Store } {
     const world = this.#simulation.world(name);
     const telemetry = silentTelemetry(world, 'client', name);
-    this.#recorder?.follow(telemetry);
+    this.#recorder?.recordTelemetry(telemetry);
     const hosts = Array.from({ length: membersMax }, (_, index) => memberNameOf(index));
     const addresses = hosts.filter((host) => only === undefined || host === only).map(addressOf);
     return {
@@ -243,8 +243,8 @@ export class SimulatedStore {
   /** Members that have applied the same entries must have the same state, at whatever time they reach it. */
   compareStates(): void {
     for (const { name, appliedIndex, hash } of this.#memberStates()) {
-      const firstHash = this.#hashes.get(appliedIndex);
-      if (firstHash === undefined) this.#hashes.set(appliedIndex, { hash, memberName: name });
+      const firstHash = this.#hashByIndex.get(appliedIndex);
+      if (firstHash === undefined) this.#hashByIndex.set(appliedIndex, { hash, memberName: name });
       else if (firstHash.hash !== hash) {
         const message = `after entry ${appliedIndex} ${name} has ${hash} and ${firstHash.memberName} has ${firstHash.hash}`;
         this.fail(new Violation('same state', message));
@@ -255,9 +255,9 @@ export class SimulatedStore {
   /** Whether all members with an intact log are serving and have the same state. */
   haveConverged(): boolean {
     const states = this.#memberStates();
-    const expected = this.members().filter((name) => !this.hasCorruptLog(name)).length;
+    const expectedCount = this.members().filter((name) => !this.hasCorruptLog(name)).length;
     return (
-      states.length >= expected &&
+      states.length >= expectedCount &&
       new Set(states.map(({ appliedIndex, hash }) => `${appliedIndex} ${hash}`)).size === 1
     );
   }

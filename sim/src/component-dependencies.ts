@@ -44,7 +44,7 @@ export function runSimulated(
     destination: { write: (line) => note(formatLogLine(line, { colour: false })) },
     keepsJournal: withHistory,
   });
-  recorder?.follow(telemetry);
+  recorder?.recordTelemetry(telemetry);
   const links = createLinks();
   const processInfo = () => ({ pid: 0, memoryBytes: 0 });
   const debug = debugService({

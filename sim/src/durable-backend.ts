@@ -48,8 +48,8 @@ export class DurableBackend implements Backend {
   readonly #memory = new MemoryBackend();
   readonly meta: MetaMap = this.#memory.meta;
   readonly #world: World;
-  readonly #durable: DurableData;
-  readonly #faults: () => DiskFaults;
+  readonly #durableData: DurableData;
+  readonly #diskFaults: () => DiskFaults;
   #durableIndex = 0;
   #wasCleared = false;
   #addedVersions: Version[] = [];
@@ -58,10 +58,10 @@ export class DurableBackend implements Backend {
   #writing = false;
   #settleWaiters: (() => void)[] = [];
 
-  constructor(world: World, durable: DurableData, faults: () => DiskFaults) {
+  constructor(world: World, durableData: DurableData, faults: () => DiskFaults) {
     this.#world = world;
-    this.#durable = durable;
-    this.#faults = faults;
+    this.#durableData = durableData;
+    this.#diskFaults = faults;
   }
 
   get durableIndex(): number {
@@ -85,7 +85,7 @@ export class DurableBackend implements Backend {
   }
 
   load(): { readonly state: BackendState; readonly versions: Iterable<Version> } {
-    const { state, records, meta } = this.#durable;
+    const { state, records, meta } = this.#durableData;
     if (state === undefined) {
       records.clear();
       meta.clear();
@@ -157,7 +157,7 @@ export class DurableBackend implements Backend {
     while (this.#pendingBatches.length > 0) {
       const batches = this.#pendingBatches.splice(0);
       await timers.sleep(random.next() * writeMsMax);
-      while (this.#faults().failing || this.#faults().full) await timers.sleep(retryMs);
+      while (this.#diskFaults().failing || this.#diskFaults().full) await timers.sleep(retryMs);
       for (const batch of batches) this.#persist(batch);
     }
     this.#writing = false;
@@ -165,18 +165,18 @@ export class DurableBackend implements Backend {
   }
 
   #persist({ state, wasCleared, removed, addedRecords, meta }: Batch): void {
-    const durable = this.#durable;
+    const durableData = this.#durableData;
     if (wasCleared) {
-      durable.records.clear();
-      durable.meta.clear();
+      durableData.records.clear();
+      durableData.meta.clear();
     }
-    for (const key of removed) durable.records.delete(key);
-    for (const [key, record] of addedRecords) durable.records.set(key, record);
+    for (const key of removed) durableData.records.delete(key);
+    for (const [key, record] of addedRecords) durableData.records.set(key, record);
     for (const [key, value] of meta) {
-      if (value === undefined) durable.meta.delete(key);
-      else durable.meta.set(key, value);
+      if (value === undefined) durableData.meta.delete(key);
+      else durableData.meta.set(key, value);
     }
-    durable.state = state;
+    durableData.state = state;
     this.#durableIndex = state?.appliedIndex ?? 0;
   }
 }

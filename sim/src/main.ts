@@ -29,7 +29,7 @@ const plantedSeedsMax = 2_000;
 const incidentSeeds = 25;
 const bugColumnWidth = 26;
 
-const help = `Simulates the store under faults, in virtual time: Raft's safety, linearizability, watches, leases, convergence.
+const helpText = `Simulates the store under faults, in virtual time: Raft's safety, linearizability, watches, leases, convergence.
 
 Usage: npm run sim -- [--seeds N [--from N] [--jobs N] | --nightly | --seed N | --planted BUG|all] [-o json]
 
@@ -98,22 +98,22 @@ function parseOptions() {
       },
     }).values;
   } catch (error) {
-    fail(messageOf(error));
+    exitWithUsageError(messageOf(error));
   }
 }
 
-function fail(message: string): never {
+function exitWithUsageError(message: string): never {
   process.stderr.write(`sim: ${message} (see --help)\n`);
   process.exit(2);
 }
 
 function wholeNumber(name: string, text: string): number {
-  if (!/^[1-9]\d*$/.test(text)) fail(`--${name} must be a whole number of at least 1, not '${text}'`);
+  if (!/^[1-9]\d*$/.test(text)) exitWithUsageError(`--${name} must be a whole number of at least 1, not '${text}'`);
   return Number(text);
 }
 
 const flags = parseOptions();
-if (flags.output !== 'text' && flags.output !== 'json') fail(`-o is text or json, not '${flags.output}'`);
+if (flags.output !== 'text' && flags.output !== 'json') exitWithUsageError(`-o is text or json, not '${flags.output}'`);
 const json = flags.output === 'json';
 const jobs = wholeNumber('jobs', flags.jobs ?? String(availableParallelism()));
 const print = (line: string) => void process.stdout.write(`${line}\n`);
@@ -267,7 +267,7 @@ async function simulateCluster(): Promise<boolean> {
   const { planted, seed, seeds, minutes, logs, worker: isWorker } = flags;
   const recorded = flags.record === undefined ? undefined : createRecording(flags.record);
   if (planted !== undefined && planted !== 'all' && !isControllerBug(planted))
-    fail(`--planted is all, or one of ${Object.keys(controllerBugs).join(', ')}`);
+    exitWithUsageError(`--planted is all, or one of ${Object.keys(controllerBugs).join(', ')}`);
   const optional = (name: string, text: string | undefined) =>
     text === undefined ? undefined : wholeNumber(name, text);
   const shrinks = !flags['no-shrink'];
@@ -296,7 +296,7 @@ async function simulateIncidents(): Promise<boolean> {
   const { planted: bugName, seed } = flags;
   const bugs = Object.keys(historyBugs).filter(isHistoryBug);
   if (bugName !== undefined && bugName !== 'all' && !isHistoryBug(bugName))
-    fail(`with --stories, --planted is all, or one of ${bugs.join(', ')}`);
+    exitWithUsageError(`with --stories, --planted is all, or one of ${bugs.join(', ')}`);
   const command = {
     mode: flags.worker ? 'worker' : seed === undefined ? 'many' : 'print',
     from: seed === undefined ? wholeNumber('from', flags.from) : wholeNumber('seed', seed),
@@ -315,15 +315,15 @@ process.on('unhandledRejection', (error) => {
 });
 
 async function main(): Promise<boolean> {
-  if (flags.record !== undefined && flags.seed === undefined) fail('--record needs a seed: --seed N');
+  if (flags.record !== undefined && flags.seed === undefined) exitWithUsageError('--record needs a seed: --seed N');
   const isSingleRun = flags.seed !== undefined || flags.explore;
   if (flags.planted === 'all' && isSingleRun && (flags.cluster || !flags.stories))
-    fail("with --seed or --explore, --planted needs the name of one bug, not 'all'");
+    exitWithUsageError("with --seed or --explore, --planted needs the name of one bug, not 'all'");
   if (flags.cluster) return simulateCluster();
   if (flags.stories) return simulateIncidents();
   const bugName = flags.planted;
   if (bugName !== undefined && bugName !== 'all' && !isStoreBug(bugName))
-    fail(`--planted is all, or one of ${Object.keys(storeBugs).join(', ')}`);
+    exitWithUsageError(`--planted is all, or one of ${Object.keys(storeBugs).join(', ')}`);
   const planted = bugName === undefined || bugName === 'all' ? undefined : bugName;
   if (flags.explore)
     return runExplore({
@@ -346,5 +346,5 @@ async function main(): Promise<boolean> {
   return runManySeeds(from, count ?? (flags.nightly ? nightlySeeds : 100));
 }
 
-if (flags.help) process.stdout.write(help);
+if (flags.help) process.stdout.write(helpText);
 else process.exit((await main()) ? 0 : 1);

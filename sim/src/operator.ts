@@ -74,8 +74,8 @@ export class EtcdAdmin {
     if (id === undefined) return false;
     const removed = await this.#requestFromLeader((server, caller) => server.memberRemove(id, caller));
     // A request that failed may still have been applied, so check the list of members.
-    const gone = removed !== undefined || (await this.#memberId(name)) === undefined;
-    if (!gone) return false;
+    const isRemoved = removed !== undefined || (await this.#memberId(name)) === undefined;
+    if (!isRemoved) return false;
     this.#store.note(`${name} (${id}) is removed`);
     this.#store.leave(name);
     return true;

@@ -50,7 +50,7 @@ export class SimulationRecorder {
   }
 
   /** Records all messages and spans of a component from now on. */
-  follow({ messages, tracer }: Telemetry): void {
+  recordTelemetry({ messages, tracer }: Telemetry): void {
     messages.follow((message) => {
       if (message.direction === 'send') this.#addEntry({ t: this.#simulation.nowMs, message });
     });
@@ -62,7 +62,7 @@ export class SimulationRecorder {
   }
 
   /** Records an injected fault. If `forMs` is undefined, the fault lasts until everything is repaired. */
-  fault(id: string, fault: object, text: string, forMs: number | undefined): void {
+  recordFault(id: string, fault: object, text: string, forMs: number | undefined): void {
     const record: InjectedFault = {
       id: `f${id}`,
       fault,
@@ -77,8 +77,8 @@ export class SimulationRecorder {
     });
   }
 
-  healed(): void {
-    for (const id of [...this.#activeFaults.keys()]) this.#heal(id, this.#simulation.nowMs);
+  recordAllHealed(): void {
+    for (const id of [...this.#activeFaults.keys()]) this.#recordHealed(id, this.#simulation.nowMs);
   }
 
   /** Records a host that starts, goes down, or changes its role. */
@@ -133,16 +133,16 @@ export class SimulationRecorder {
   }
 
   #addEntry(entry: RecordingEntry): void {
-    for (const [id, { untilMs }] of this.#activeFaults) if (untilMs <= entry.t) this.#heal(id, untilMs);
+    for (const [id, { untilMs }] of this.#activeFaults) if (untilMs <= entry.t) this.#recordHealed(id, untilMs);
     this.#writer.add(entry);
   }
 
-  #heal(id: string, atMs: number): void {
+  #recordHealed(id: string, atMs: number): void {
     const activeFault = this.#activeFaults.get(id);
     this.#activeFaults.delete(id);
     if (activeFault === undefined) return;
-    const healed = { ...activeFault.record, state: 'healed', healedAtMs: this.#wallMs(atMs) };
-    this.#writer.add({ t: atMs, fault: healed });
+    const healedFault = { ...activeFault.record, state: 'healed', healedAtMs: this.#wallMs(atMs) };
+    this.#writer.add({ t: atMs, fault: healedFault });
   }
 
   #wallMs(t: number): number {

@@ -25,7 +25,7 @@ import type { Schedule } from './shrink.js';
 /** Faults are injected until this virtual time. Clients then continue without faults until `quietUntilMs`. */
 const faultsUntilMs = 9_000;
 const quietUntilMs = 10_500;
-const finishMs = 10_000;
+const clientStopTimeoutMs = 10_000;
 const settleMs = 25_000;
 const stateComparisonIntervalMs = 400;
 /** Interval of the checks whether all members have reached the same state. */
@@ -38,7 +38,7 @@ const leaseTtlSeconds = 1;
  * Bounds for a lease's expiry. An election resets a lease's TTL, and then the leader must notice the expiry
  * and replicate the revocation. Without faults, the revocation is at most `lateMs` late.
  */
-const leaseBounds = { lateMs: 4_000, earlyMs: 5 };
+const leaseBounds = { lateMs: 4_000, earlyToleranceMs: 5 };
 
 export interface RunOptions {
   readonly seed: number;
@@ -87,7 +87,7 @@ class SimulationRun {
   readonly #store: SimulatedStore;
   readonly #recorder = new Recorder();
   readonly #recording: SimulationRecorder | undefined;
-  readonly #faults: FaultRunner;
+  readonly #faultRunner: FaultRunner;
   readonly #operator: EtcdAdmin;
   readonly #watching = new AbortController();
   #stopped = false;
@@ -104,31 +104,31 @@ class SimulationRun {
       recorder: this.#recording,
     });
     this.#operator = new EtcdAdmin(this.#simulation, this.#store);
-    this.#faults = new FaultRunner(this.#simulation, this.#store, this.#operator, this.#recording);
+    this.#faultRunner = new FaultRunner(this.#simulation, this.#store, this.#operator, this.#recording);
   }
 
   async run(): Promise<RunResult> {
     const { seed, schedule } = this.#options;
-    const drawn = drawFaults(this.#simulation.random, this.#settings.faultEveryMsMax, faultsUntilMs);
-    const faults = drawn.filter((fault) => schedule?.faults?.includes(fault.id) ?? true);
+    const randomFaults = drawFaults(this.#simulation.random, this.#settings.faultEveryMsMax, faultsUntilMs);
+    const faults = randomFaults.filter((fault) => schedule?.faults?.includes(fault.id) ?? true);
     const runners = this.#createClientRunners();
     const clients = [...runners.keys()].filter((name) => schedule?.clients?.includes(name) ?? true);
     this.#store.note(describeSettings(this.#settings));
     this.#store.start();
     const clientRuns = clients.map((name) => runners.get(name)?.(name));
     const watchers = this.#startWatchers();
-    this.#faults.start(faults);
+    this.#faultRunner.start(faults);
     this.#scheduleStateComparison();
     await this.#runUntil(faultsUntilMs);
     this.#operator.stop();
-    this.#faults.heal();
+    this.#faultRunner.heal();
     await this.#runUntil(quietUntilMs);
     this.#stopped = true;
-    await this.#runUntil(quietUntilMs + finishMs, Promise.all(clientRuns));
+    await this.#runUntil(quietUntilMs + clientStopTimeoutMs, Promise.all(clientRuns));
     const recoveryViolation = this.#hasViolation() ? undefined : await this.#checkRecovery();
     this.#watching.abort();
     await this.#runUntil(this.#simulation.nowMs + 1_000, Promise.all(watchers));
-    const disturbedAtMs = [...this.#faults.injector.disturbedAtMs, ...this.#store.electedAtMs];
+    const disturbedAtMs = [...this.#faultRunner.injector.disturbedAtMs, ...this.#store.electedAtMs];
     const { finding, undecided } = judge(this.#recorder, { ...leaseBounds, disturbedAtMs });
     const violation = this.#store.violation ?? recoveryViolation;
     const finalFinding: Finding | undefined =
@@ -178,7 +178,7 @@ class SimulationRun {
     const stop = () => this.#stopped;
     const recorder = this.#recorder;
     const workload: Workload = { ...workloadDefault, prefix, deadlineMs };
-    const general: RunClient = (name) =>
+    const anyMemberClient: RunClient = (name) =>
       runClient({ name, ...this.#store.client(name), recorder, workload, stop });
     // Each of these clients uses one member. Short deadlines keep them sending to a partitioned leader while
     // its successor also gets requests.
@@ -212,8 +212,8 @@ class SimulationRun {
     const compactor: RunClient = (name) =>
       runCompactor({ name, ...this.#store.client(name), recorder, prefix, everyMs: 1_200, keep: 30, stop });
     return new Map([
-      ['client-0', general],
-      ['client-1', general],
+      ['client-0', anyMemberClient],
+      ['client-1', anyMemberClient],
       ...Array.from({ length: initialMembers }, (_, at): [string, RunClient] => {
         const member = `etcd-raft-${at}`;
         return [`client-of-${member}`, pinnedTo(member, withShortTimeout)];

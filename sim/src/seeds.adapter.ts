@@ -39,23 +39,23 @@ export async function runSeeds<R extends { readonly violation?: object | undefin
   const jobs = Math.min(range.jobs, range.count);
   let passed = 0;
   let failed = 0;
-  let finished = false;
+  let shouldStop = false;
   const crashed: number[] = [];
   const workers = new Set<ChildProcess>();
   const recordResult = (result: R) => {
-    if (finished) return;
+    if (shouldStop) return;
     if (result.violation === undefined) passed += 1;
     else failed += 1;
-    finished = !onResult(result);
-    if (finished) for (const child of workers) child.kill();
+    shouldStop = !onResult(result);
+    if (shouldStop) for (const child of workers) child.kill();
   };
   const runWorker = async (firstSeed: number) => {
-    for (let seed = firstSeed; seed < range.from + range.count && !finished; ) {
+    for (let seed = firstSeed; seed < range.from + range.count && !shouldStop; ) {
       const child = startWorker({ ...range, from: seed, count: range.from + range.count - seed, jobs });
       workers.add(child);
       seed = await readResults(child, seed, jobs, recordResult);
       workers.delete(child);
-      if (finished || seed >= range.from + range.count) return;
+      if (shouldStop || seed >= range.from + range.count) return;
       crashed.push(seed);
       seed += jobs;
     }

@@ -35,8 +35,8 @@ export function drawSettings(random: Random): Settings {
   const faultEveryMsMax = faultIntervalsMs[random.int(faultIntervalsMs.length)] ?? faultIntervalsMs[0];
   const leaseReads = random.next() < 0.5;
   const durableState = random.next() < 0.5;
-  const entries = { snapshotEntries, snapshotKeepEntries };
-  return { leaseReads, durableState, ...entries, faultEveryMsMax, lastCrash: random.next() };
+  const snapshotSettings = { snapshotEntries, snapshotKeepEntries };
+  return { leaseReads, durableState, ...snapshotSettings, faultEveryMsMax, lastCrash: random.next() };
 }
 
 export function describeSettings(settings: Settings): string {

@@ -10,12 +10,12 @@ export interface Schedule {
 const runsMax = 300;
 
 /**
- * Minimizes a failing run: omits faults, then clients, as long as the run still fails. `fails` runs a
+ * Minimizes a failing run: omits faults, then clients, as long as the run still fails. `stillFails` runs a
  * schedule.
  */
 export async function shrinkSchedule(
   whole: Schedule,
-  fails: (schedule: Schedule) => Promise<boolean>,
+  stillFails: (schedule: Schedule) => Promise<boolean>,
   progress: (schedule: Schedule, runCount: number) => void,
 ): Promise<Schedule> {
   let smallestSchedule = whole;
@@ -23,7 +23,7 @@ export async function shrinkSchedule(
   const trySchedule = async (schedule: Schedule): Promise<void> => {
     if (runs >= runsMax) return;
     runs += 1;
-    if (!(await fails(schedule))) return;
+    if (!(await stillFails(schedule))) return;
     smallestSchedule = schedule;
     progress(smallestSchedule, runs);
   };

@@ -77,10 +77,10 @@ class Scene {
     return (await listed).items.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name);
   }
 
-  async secondsUntil(description: string, holds: () => boolean | Promise<boolean>): Promise<number> {
+  async secondsUntil(description: string, condition: () => boolean | Promise<boolean>): Promise<number> {
     const startedAtMs = this.simulation.nowMs;
     while (this.simulation.nowMs < startedAtMs + 120_000) {
-      if (await holds()) return (this.simulation.nowMs - startedAtMs) / 1000;
+      if (await condition()) return (this.simulation.nowMs - startedAtMs) / 1000;
       await this.advanceSeconds(0.1);
     }
     throw new Error(`not within two minutes: ${description}`);

@@ -23,57 +23,57 @@ function assertReportsMatchEvents(
   fromMs: number,
   slackMs = witnessMs,
 ): void {
-  const facts = scene.facts.filter(({ timeMs }) => timeMs >= fromMs);
+  const observedEvents = scene.observedEvents.filter(({ timeMs }) => timeMs >= fromMs);
   const steps = incidents.flatMap((incident) => incident.steps).filter(({ timeMs }) => timeMs >= fromMs);
-  const isSame = (step: IncidentStep, fact: ObservedEvent) =>
-    step.kind === fact.kind &&
-    step.subject === fact.subject &&
-    Math.abs(step.timeMs - fact.timeMs) <= slackMs;
+  const isSame = (step: IncidentStep, event: ObservedEvent) =>
+    step.kind === event.kind &&
+    step.subject === event.subject &&
+    Math.abs(step.timeMs - event.timeMs) <= slackMs;
   t.strictSame(
     steps.filter(
-      (step) => witnessed.test(step.kind) && !step.inferred && !facts.some((fact) => isSame(step, fact)),
+      (step) => witnessed.test(step.kind) && !step.inferred && !observedEvents.some((event) => isSame(step, event)),
     ),
     [],
     'every step happened, and at the reported time',
   );
   // A kubelet reports an evicted pod as not ready when it stops the pod. Reports have no separate step for
   // that event.
-  const isReportable = (fact: ObservedEvent) =>
-    fact.kind !== 'pod.notReady' ||
-    !scene.facts.some(
+  const isReportable = (event: ObservedEvent) =>
+    event.kind !== 'pod.notReady' ||
+    !scene.observedEvents.some(
       ({ kind, subject, timeMs }) =>
-        kind === 'pod.evicted' && subject === fact.subject && timeMs < fact.timeMs,
+        kind === 'pod.evicted' && subject === event.subject && timeMs < event.timeMs,
     );
-  const hasStep = (fact: ObservedEvent) =>
+  const hasStep = (event: ObservedEvent) =>
     steps.some(
       (step) =>
-        isSame(step, fact) || (step.inferred && step.kind === fact.kind && step.subject === fact.subject),
+        isSame(step, event) || (step.inferred && step.kind === event.kind && step.subject === event.subject),
     );
   t.strictSame(
-    facts.filter((fact) => isReportable(fact) && !hasStep(fact)),
+    observedEvents.filter((event) => isReportable(event) && !hasStep(event)),
     [],
     'no step is missing',
   );
-  const elections = scene.cluster.store.electedAtMs
+  const actualElectionTimes = scene.cluster.store.electedAtMs
     .map((ms) => scene.simulation.startMs + ms)
     .filter((ms) => ms >= fromMs);
-  const elected = new Set(steps.filter(({ kind }) => kind === 'raft.elected').map(({ timeMs }) => timeMs));
+  const reportedElectionTimes = new Set(steps.filter(({ kind }) => kind === 'raft.elected').map(({ timeMs }) => timeMs));
   t.strictSame(
-    [...elected].map(Math.round),
-    elections.map(Math.round),
+    [...reportedElectionTimes].map(Math.round),
+    actualElectionTimes.map(Math.round),
     'each election is reported once, with the correct time',
   );
-  const early = incidents.flatMap(({ steps: allSteps }) =>
+  const stepsBeforeCause = incidents.flatMap(({ steps: allSteps }) =>
     allSteps.filter(({ number, timeMs, causes }) =>
       causes.some(({ step }) => step >= number || (allSteps[step - 1]?.timeMs ?? 0) > timeMs),
     ),
   );
-  t.strictSame(early, [], 'no step before its cause');
+  t.strictSame(stepsBeforeCause, [], 'no step before its cause');
 }
 
 const mainChain = ({ steps }: Incident) => steps.filter(({ isMain }) => isMain).map(({ kind }) => kind);
 const findStep = ({ steps }: Incident, kind: string) => steps.find((step) => step.kind === kind);
-const election = [
+const electionSteps = [
   'raft.preCampaign',
   'raft.preVote',
   'raft.campaign',
@@ -81,7 +81,7 @@ const election = [
   'raft.elected',
   'raft.committed',
 ];
-const eviction = [
+const evictionSteps = [
   'node.lost',
   'node.notReady',
   'node.tainted',
@@ -140,7 +140,7 @@ for (const seed of seeds)
         state: 'recovered',
         open: [`${leader} is down`],
       });
-      t.strictSame(mainChain(incident), ['component.ended', 'raft.leaderLost', ...election]);
+      t.strictSame(mainChain(incident), ['component.ended', 'raft.leaderLost', ...electionSteps]);
       t.equal(findStep(incident, 'raft.elected')?.instance, cluster.store.leader());
       t.strictSame(
         incident.steps.filter(({ causes }) => causes.some(({ inferred }) => inferred)),
@@ -193,13 +193,13 @@ for (const seed of seeds)
         }),
       );
       t.equal(incident.state, 'recovered');
-      t.strictSame(mainChain(incident), ['component.ended', 'node.missed', ...eviction]);
+      t.strictSame(mainChain(incident), ['component.ended', 'node.missed', ...evictionSteps]);
       t.match(findStep(incident, 'node.lost')?.wait, {
         setting: '--node-restart-grace-period-ms',
         value: '5 s',
       });
       t.match(findStep(incident, 'pod.evicted')?.wait, { value: '30 s', kubernetes: '300 s' });
-      const traces = new Set(eviction.slice(0, 6).map((kind) => findStep(incident, kind)?.traceId));
+      const traces = new Set(evictionSteps.slice(0, 6).map((kind) => findStep(incident, kind)?.traceId));
       t.match([...traces], [/^[0-9a-f]{32}$/], 'the failover is traced');
       t.equal(traces.size, 1, 'the trace continues across timers');
       await play(t, scene, async () => {
@@ -248,7 +248,7 @@ for (const seed of seeds)
       );
       const [nodeIncident, , manager] = incidents;
       if (nodeIncident === undefined || manager === undefined) return;
-      t.strictSame(mainChain(nodeIncident), ['component.silent', ...eviction]);
+      t.strictSame(mainChain(nodeIncident), ['component.silent', ...evictionSteps]);
       t.match(findStep(nodeIncident, 'node.lost')?.wait, { setting: '--node-monitor-grace-period-ms', value: '40 s' });
       t.not(
         findStep(nodeIncident, 'pod.evicted')?.instance,

@@ -1,7 +1,7 @@
 import type { Incident } from '@kubelab/history/incidents';
 import { timelineRows, waitedMs } from '@kubelab/history/timeline';
 import t from 'tap';
-import { disagreements } from '../src/incidents/checks.js';
+import { findMismatches } from '../src/incidents/checks.js';
 import { Trial } from '../src/incidents/trial.js';
 import type { HistoryBug } from '../src/planted/bugs.js';
 
@@ -15,7 +15,7 @@ await t.test('a lost quorum is reported, and waiting for a restart is not counte
     { action: 'kill', role: 'leader', gapMs: 0, durationMs: 16_000 },
     { action: 'kill', role: 'follower', gapMs: 3_000, durationMs: 14_000 },
   ]);
-  t.strictSame(disagreements(truth, incidents), []);
+  t.strictSame(findMismatches(truth, incidents), []);
   const [firstIncident, secondIncident] = incidents;
   t.ok(
     (firstIncident?.recoveredMs ?? Number.NaN) - (firstIncident?.startMs ?? 0) < 1_000,
@@ -39,7 +39,7 @@ await t.test('the incidents of a dead node and a paused leader agree with the cl
     { action: 'kill', role: 'node', gapMs: 0, durationMs: 16_000 },
     { action: 'pause', role: 'leader', gapMs: 7_000, durationMs: 5_000 },
   ]);
-  t.strictSame(disagreements(truth, incidents), []);
+  t.strictSame(findMismatches(truth, incidents), []);
   t.match(incidents, [
     {
       effect: {
@@ -65,10 +65,10 @@ await t.test('the incidents of a dead node and a paused leader agree with the cl
   ];
   await trial.scene.advanceSeconds(10);
   t.strictSame(
-    disagreements(truth, await trial.retold(incidents, undefined)),
+    findMismatches(truth, await trial.retold(incidents, undefined)),
     [],
     'a restart changes no incident',
   );
   for (const [bug, checkPattern] of noticedBy)
-    t.match(disagreements(truth, await trial.retold(incidents, bug)).join('\n'), checkPattern, `${bug} is noticed`);
+    t.match(findMismatches(truth, await trial.retold(incidents, bug)).join('\n'), checkPattern, `${bug} is noticed`);
 });

@@ -98,10 +98,10 @@ async function testSwarm(t: Test) {
 
 async function testDocumentedRoute(t: Test) {
   const { firstMachine, leaving } = await twoMachines(t);
-  const firstAndLast = ['10.128.0.2', '10.167.15.2'];
-  t.equal(leaving(...firstAndLast), 2, 'the counter works');
+  const hollowPodIps = ['10.128.0.2', '10.167.15.2'];
+  t.equal(leaving(...hollowPodIps), 2, 'the counter works');
   firstMachine.run(/`sudo (ip route .*?)`/.exec(readProjectFile('docs/reference/ports.md'))?.[1] ?? 'false');
-  t.equal(leaving(...firstAndLast), 0);
+  t.equal(leaving(...hollowPodIps), 0);
 }
 
 async function testProcessCluster(t: Test) {
@@ -111,7 +111,7 @@ async function testProcessCluster(t: Test) {
     real.processes.run({
       ...options,
       command: 'nsenter',
-      args: [firstMachine.flag, options.command, ...options.args],
+      args: [firstMachine.nsenterFlag, options.command, ...options.args],
     });
   const world = { ...real, processes: { ...real.processes, run } };
   const cluster: ClusterOptions = {

@@ -52,11 +52,11 @@ t.test(
 );
 
 t.test('private keys of certificate authorities go only to the containers that need them', async (t) => {
-  const holders = (file: string) =>
+  const findHolders = (file: string) =>
     [...identityFiles(topology)].filter(([, files]) => files.includes(file)).map(([name]) => name);
-  t.strictSame(holders('ca.key'), ['controller-manager-0', 'controller-manager-1']);
-  t.strictSame(holders('admin.key'), ['admin']);
-  t.strictSame(holders('sa.key'), [
+  t.strictSame(findHolders('ca.key'), ['controller-manager-0', 'controller-manager-1']);
+  t.strictSame(findHolders('admin.key'), ['admin']);
+  t.strictSame(findHolders('sa.key'), [
     'apiserver-0',
     'apiserver-1',
     'controller-manager-0',

@@ -131,7 +131,7 @@ t.test('a crash counts as a restart, and a manual restart does not', async (t) =
   await component.start();
   while (exits < 1) await world.timers.sleep(10);
   await world.timers.sleep(2 * restartDelayMs(1));
-  t.strictSame([component.state, component.restarts, component.exitsInARow], ['running', 0, 0]);
+  t.strictSame([component.state, component.restarts, component.consecutiveExits], ['running', 0, 0]);
   component.kill({ stayDown: false });
   while (exits < 2 || component.state !== 'running') await world.timers.sleep(10);
   t.equal(component.restarts, 1);

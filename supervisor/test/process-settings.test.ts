@@ -6,6 +6,6 @@ t.test('only components that connect to other servers read the system CA certifi
   t.strictSame(environmentOf('scheduler', baseEnv), { ...allocatorSettings, PATH: '/bin' });
   t.strictSame(environmentOf('kubelet', baseEnv), { ...allocatorSettings, ...baseEnv });
   t.strictSame(environmentOf('apiserver', baseEnv), { ...allocatorSettings, MALLOC_ARENA_MAX: '8', ...baseEnv });
-  const exporting = { ...baseEnv, OTEL_EXPORTER_OTLP_ENDPOINT: 'https://traces.example' };
-  t.strictSame(environmentOf('scheduler', exporting), { ...allocatorSettings, ...exporting });
+  const tracingEnv = { ...baseEnv, OTEL_EXPORTER_OTLP_ENDPOINT: 'https://traces.example' };
+  t.strictSame(environmentOf('scheduler', tracingEnv), { ...allocatorSettings, ...tracingEnv });
 });

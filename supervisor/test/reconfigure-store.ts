@@ -37,7 +37,7 @@ export class SimulatedStore {
   readonly brokenMembers = new Set<string>();
   readonly #runningMembers = new Map<string, { ready(): boolean } | undefined>();
   readonly #diskGenerations = new Map<string, number>();
-  readonly #haveStarted = new Set<string>();
+  readonly #startedMembers = new Set<string>();
 
   constructor(seed: number) {
     this.simulation = createSimulation({ seed });
@@ -86,7 +86,7 @@ export class SimulatedStore {
       stop: async (name) => this.kill(name),
       erase: async (name) => {
         this.#diskGenerations.set(name, (this.#diskGenerations.get(name) ?? 0) + 1);
-        this.#haveStarted.delete(name);
+        this.#startedMembers.delete(name);
       },
     };
     this.reconfigurer = startReconfigurer({
@@ -96,13 +96,13 @@ export class SimulatedStore {
       machinery,
     });
     for (const name of this.memberNames)
-      if (this.stored.own?.[name]?.phase !== 'joining' || this.#haveStarted.has(name)) this.start(name);
+      if (this.stored.own?.[name]?.phase !== 'joining' || this.#startedMembers.has(name)) this.start(name);
   }
 
   start(name: string): void {
     if (this.#runningMembers.has(name) || this.brokenMembers.has(name)) return;
     this.#runningMembers.set(name, undefined);
-    this.#haveStarted.add(name);
+    this.#startedMembers.add(name);
     const context = this.#createContext(name);
     const processInfo = () => ({ pid: 0, memoryBytes: 0 });
     const debug = debugService({

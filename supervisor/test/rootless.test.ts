@@ -12,7 +12,7 @@ import t from 'tap';
 import { keyOf } from '../src/rootless/contract.js';
 import { parseAuthority, serveEgress } from '../src/rootless/egress.adapter.js';
 import { serveOutside } from '../src/rootless/gateway.adapter.js';
-import { freeRange, identityMappings, mappingsOf } from '../src/rootless/id-ranges.js';
+import { findFreeRange, identityMappings, mappingsOf } from '../src/rootless/id-ranges.js';
 import { join as joinSockets } from '../src/rootless/join.adapter.js';
 import { publishedAddresses } from '../src/rootless/published-services.js';
 
@@ -49,9 +49,9 @@ t.test('in its user namespace root keeps its ids, except the highest id if all i
 });
 
 t.test('the suggested id range overlaps no existing range', async (t) => {
-  t.equal(freeRange('', ''), '100000-165535');
-  t.equal(freeRange('ann:100000:65536\n', '# none\nbob:300000:10\n'), '300010-365545');
-  t.equal(freeRange('root:1:5'), '100000-165535');
+  t.equal(findFreeRange('', ''), '100000-165535');
+  t.equal(findFreeRange('ann:100000:65536\n', '# none\nbob:300000:10\n'), '300010-365545');
+  t.equal(findFreeRange('root:1:5'), '100000-165535');
 });
 
 t.test('NodePorts and addresses of load balancers are published', async (t) => {
@@ -79,8 +79,8 @@ t.test('NodePorts and addresses of load balancers are published', async (t) => {
     ['127.0.0.1:30080'],
   );
   // Cluster DNS has one port number for both protocols.
-  const dns = (['UDP', 'TCP', 'SCTP'] as const).map((protocol) => ({ port: 53, nodePort: 30_053, protocol }));
-  t.strictSame(addressKeys(makeService({ type: 'LoadBalancer', ports: dns }, [{ ip: '127.160.0.1' }])), [
+  const dnsPorts = (['UDP', 'TCP', 'SCTP'] as const).map((protocol) => ({ port: 53, nodePort: 30_053, protocol }));
+  t.strictSame(addressKeys(makeService({ type: 'LoadBalancer', ports: dnsPorts }, [{ ip: '127.160.0.1' }])), [
     '127.0.0.1:30053/UDP',
     '127.160.0.1:53/UDP',
     '127.0.0.1:30053',

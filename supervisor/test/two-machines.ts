@@ -8,18 +8,18 @@ import type { Test } from 'tap';
 export const blockRangesScript = fileURLToPath(new URL('../../../deploy/close-ranges.sh', import.meta.url));
 
 export async function namespace(t: Test) {
-  const holder = spawn('unshare', [
+  const namespaceProcess = spawn('unshare', [
     '--net',
     'sh',
     '-c',
     'echo 1 >/proc/sys/net/ipv4/ip_forward; echo; read _',
   ]);
-  t.teardown(() => holder.kill());
-  await once(holder.stdout, 'data');
-  const flag = `--net=/proc/${holder.pid}/ns/net`;
+  t.teardown(() => namespaceProcess.kill());
+  await once(namespaceProcess.stdout, 'data');
+  const nsenterFlag = `--net=/proc/${namespaceProcess.pid}/ns/net`;
   const run = (commands: string) =>
-    execFileSync('nsenter', [flag, 'bash', '-ec', commands], { encoding: 'utf8', stdio: 'pipe' });
-  return { pid: holder.pid, flag, run };
+    execFileSync('nsenter', [nsenterFlag, 'bash', '-ec', commands], { encoding: 'utf8', stdio: 'pipe' });
+  return { pid: namespaceProcess.pid, nsenterFlag, run };
 }
 
 /**

@@ -44,10 +44,10 @@ async function receive(message: ToWorker, post: Post): Promise<void> {
 
 function listen(port: Port): void {
   const post: Post = (message) => port.postMessage(message);
-  const fail = (error: unknown) =>
+  const reportFailure = (error: unknown) =>
     post({ type: 'phase', phase: { type: 'failed', message: errorText(error) } });
-  port.onmessage = ({ data }) => void receive(data, post).catch(fail);
-  self.onerror = fail;
+  port.onmessage = ({ data }) => void receive(data, post).catch(reportFailure);
+  self.onerror = reportFailure;
 }
 
 if ('onmessage' in globalThis) listen(self);

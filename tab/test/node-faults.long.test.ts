@@ -14,7 +14,7 @@ await sh(
 );
 await advanceTime(run, 4_000);
 const podIp = (await sh('kubectl get pod web -o jsonpath={.status.podIP}')).trim();
-const get = (host: string) => sh(`kubectl exec client -- wget -qO- -T 1 ${host}`);
+const fetchFromClient = (host: string) => sh(`kubectl exec client -- wget -qO- -T 1 ${host}`);
 
 for (const [command, losesNode] of [
   ['pause role=primary', false],
@@ -26,7 +26,7 @@ for (const [command, losesNode] of [
 ] as const) {
   t.test(`${command} makes the pod unreachable until healed`, async (t) => {
     t.match(await sh(`kubelab chaos inject ${command}`), /^f\d+: /);
-    for (const host of ['web', podIp]) t.match(await get(host), /timed out/, host);
+    for (const host of ['web', podIp]) t.match(await fetchFromClient(host), /timed out/, host);
     if (losesNode) {
       await advanceTime(run, 20_000);
       t.match(
@@ -39,7 +39,7 @@ for (const [command, losesNode] of [
     }
     t.match(await shell(run, 'kubelab chaos heal'), { code: 0 });
     await advanceTime(run, losesNode ? 12_000 : 500);
-    for (const host of ['web', podIp]) t.match(await get(host), 'Welcome to nginx', host);
+    for (const host of ['web', podIp]) t.match(await fetchFromClient(host), 'Welcome to nginx', host);
   });
 }
 
@@ -73,11 +73,11 @@ t.test('a Fault object records its pods, and ignores later label changes', async
   await applyFault('primary', 'role=primary');
   await applyFault('nobody', 'role=former');
   await sh('kubectl label pod web role=former --overwrite; kubectl label fault nobody seen=yes; sleep 1');
-  t.match(await get(podIp), /timed out/);
+  t.match(await fetchFromClient(podIp), /timed out/);
   t.strictSame((await status('primary')).pods, ['default/web']);
   t.match(await status('nobody'), { phase: 'Failed', message: 'no pod matches default/role=former' });
   await sh('kubectl delete faults --all');
-  t.match(await get(podIp), 'Welcome to nginx');
+  t.match(await fetchFromClient(podIp), 'Welcome to nginx');
 });
 
 t.test('a fault can target a zone, and reports flags that do not apply', async (t) => {

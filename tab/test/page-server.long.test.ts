@@ -70,7 +70,7 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
   };
   t.equal((await page.fetch('/api/v1/namespaces/default/pods', pod)).status, 201);
   await keepReading(5_000);
-  const followed = page.fetch('/api/v1/namespaces/default/pods/solo/log?follow=true');
+  const logResponse = page.fetch('/api/v1/namespaces/default/pods/solo/log?follow=true');
   const commands = [
     'kubectl create deployment web --image=nginx --replicas=4',
     'kubelab kill leader',
@@ -88,7 +88,7 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
   await keepReading(2_000);
   await page.call('pause');
   t.strictSame(await readEverything(page), [], 'all reads work during a pause');
-  t.equal((await followed).status, 200);
+  t.equal((await logResponse).status, 200);
   t.match(watch(), '"phase":"Running"');
   await eventually(() => live().includes('"traffic"') && live().includes('"raft"'));
   t.strictSame(page.labels, ['POST /api/v1/namespaces/default/pods', ...commands, 'verdict start']);

@@ -17,14 +17,14 @@ function createPod(name: string, container: object, spec: object = {}): Promise<
   });
 }
 
-const env = (name: string, value: string) => ({ env: [{ name, value }] });
+const withEnv = (name: string, value: string) => ({ env: [{ name, value }] });
 const scriptContainer = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
 const mount = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
 
 t.test('simulated pods fail for the same reasons as real pods', async (t) => {
   await createPod('tag', { image: 'nginx:1.161' });
-  await createPod('crash', env('REQUIRED_ENV', 'TOKEN'));
-  await createPod('hungry', { ...env('MEMORY_MB', '100'), resources: { limits: { memory: '64Mi' } } });
+  await createPod('crash', withEnv('REQUIRED_ENV', 'TOKEN'));
+  await createPod('hungry', { ...withEnv('MEMORY_MB', '100'), resources: { limits: { memory: '64Mi' } } });
   await createPod('path', { readinessProbe: { httpGet: { path: '/nope', port: 8080 } } });
   await createPod('port', { readinessProbe: { tcpSocket: { port: 81 }, periodSeconds: 1 } });
   await createPod('sick', {
@@ -38,7 +38,7 @@ t.test('simulated pods fail for the same reasons as real pods', async (t) => {
   );
   await createPod('command', { command: ['nope'] });
   await sh('sleep 6');
-  const expected = {
+  const patternsByPod = {
     tag: /Reason: +ImagePullBackOff/,
     crash: /Reason: +CrashLoopBackOff.*Exit Code: +1/s,
     hungry: /Reason: +OOMKilled\s+Exit Code: +137/,
@@ -49,7 +49,7 @@ t.test('simulated pods fail for the same reasons as real pods', async (t) => {
     volume: /FailedMount.*configmap "site" not found/,
     command: /StartError.*executable file not found/s,
   };
-  for (const [name, pattern] of Object.entries(expected))
+  for (const [name, pattern] of Object.entries(patternsByPod))
     t.match(await sh(`kubectl describe pod ${name}`), pattern);
   t.equal(await sh('kubectl logs crash --previous'), 'fatal: the variable TOKEN is not set\n');
   await sh(
@@ -69,7 +69,7 @@ t.test('requests depend on the DNS, kube-proxy, policies and faults', async (t) 
     'kubectl create deploy web --image=kubelab/echo -r 2; kubectl expose deploy web --port=80 --target-port=8080; sleep 2',
   );
   t.equal(await sh('for i in 1 2 3 4; do curl -s web; done | sort -u | wc -l'), '2\n');
-  const direct = `${await sh('kubectl get pods -l app=web -o jsonpath={.items[0].status.podIP}')}:8080`;
+  const podAddress = `${await sh('kubectl get pods -l app=web -o jsonpath={.items[0].status.podIP}')}:8080`;
   const clusterIp = await sh('kubectl get service web -o jsonpath={.spec.clusterIP}');
   /**
    * Runs a command, then returns curl's exit codes for the Service name, the ClusterIP and the pod IP. 6 is a
@@ -77,7 +77,7 @@ t.test('requests depend on the DNS, kube-proxy, policies and faults', async (t) 
    */
   const exitCodesAfter = (command: string) =>
     sh(
-      `{ ${command}; sleep 1; } &>/dev/null; kubectl exec client -- sh -c 'for to in web ${clusterIp} ${direct}; do curl -sm 0.5 -o /dev/null $to; printf "$? "; done'`,
+      `{ ${command}; sleep 1; } &>/dev/null; kubectl exec client -- sh -c 'for to in web ${clusterIp} ${podAddress}; do curl -sm 0.5 -o /dev/null $to; printf "$? "; done'`,
     );
   t.equal(await exitCodesAfter(':'), '0 0 0 ');
   t.equal(await exitCodesAfter('kubelab stop dns'), '6 0 0 ');
@@ -152,9 +152,9 @@ t.test('the images of tutorials respond, and report their usage', async (t) => {
   await sh('k run text --image=hashicorp/http-echo -- -text=blue; sleep 21');
   t.match(await sh('k top pod busy'), /busy +300m +100Mi/);
   const { wire, tls } = run.cluster.user;
-  const history = dialWire(wire, { addresses: [wireAddressOf('history-0')], tls, to: 'history-0' });
+  const historyClient = dialWire(wire, { addresses: [wireAddressOf('history-0')], tls, to: 'history-0' });
   const query = { head: { scope: 'pods', name: 'busy' }, payload: noBytes };
-  const { payload } = await runUntilSettled(run, history.request('history.usage', query));
+  const { payload } = await runUntilSettled(run, historyClient.request('history.usage', query));
   t.match(Buffer.from(payload).toString(), /"memory":\[[^\]]*10[45]\d{6}/);
   t.match(await sh('k top nodes --sort-by=cpu --no-headers'), /^node-\d +30\dm +7%/);
   t.equal(await sh("k exec redis -- sh -c 'redis-cli set n 4; redis-cli incr n'"), 'OK\n5\n');

@@ -39,11 +39,11 @@ for (const { name, generate, reference = 'bash', isMutated = false } of suites) 
       const choose = new Chooser(seed);
       const files = inputFiles(choose);
       const scripts = Array.from({ length: scriptsPerSeed }, () => generate(choose));
-      const expected = runReal(reference, scripts, t.testdir(files));
+      const realResults = runReal(reference, scripts, t.testdir(files));
       const differences: object[] = [];
       let successes = 0;
       for (const [index, script] of scripts.entries()) {
-        const real = expected[index];
+        const real = realResults[index];
         const simulated = await runSimulated(script, files);
         const isSame = simulated.stdout === real?.stdout && simulated.status === real.status;
         const isRefused = /not supported in the browser|unsupported syntax/.test(simulated.stderr);

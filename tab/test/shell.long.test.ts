@@ -14,7 +14,7 @@ function startCommand(line: string, edits: ((text: string) => string)[] = []) {
   const write = (text: string) => void pieces.push(text);
   const edit = async (_name: string, text: string) => edits.shift()?.(text);
   const exitCode = run.shell.run(line, { stdout: write, stderr: write, signal: interrupt.signal, edit });
-  return { interrupt, output: () => pieces.join(''), ended: () => runUntilSettled(run, exitCode) };
+  return { interrupt, output: () => pieces.join(''), waitForExit: () => runUntilSettled(run, exitCode) };
 }
 
 t.test('a Deployment responds through its Service', async (t) => {
@@ -44,7 +44,7 @@ t.test('`kubectl exec` passes input and the exit code, and needs permission', as
 
 t.test('kubectl edit names an unknown field without quoting the object', async (t) => {
   const command = startCommand('kubectl edit service web', [(text) => text.replace('selector:', 'selektor:')]);
-  await command.ended();
+  await command.waitForExit();
   t.match(
     command.output(),
     /^The Service "web" is invalid: strict decoding error: unknown field "spec.selektor"\n/,
@@ -59,11 +59,11 @@ t.test('kubectl edit opens the editor again after a mistake', async (t) => {
       return text.replace('port: 99999', 'port: 81').replace(/ {2}labels:\n.*\n/, '');
     },
   ]);
-  await command.ended();
+  await command.waitForExit();
   t.equal(command.output(), 'service/web edited\n');
   t.equal(await sh('k get service web -o jsonpath={.spec.ports[0].port}{.metadata.labels}'), '81');
   const cancelledEdit = startCommand('kubectl edit service web');
-  await cancelledEdit.ended();
+  await cancelledEdit.waitForExit();
   t.equal(cancelledEdit.output(), 'Edit cancelled, no changes made.\n');
 });
 
@@ -71,13 +71,13 @@ t.test('Ctrl+C stops a watch and skips the rest of the command line', async (t) 
   const watch = startCommand('kubectl get configmaps -w -o name | grep new; echo after');
   await sh('sleep 0.1; k create configmap new-1; sleep 0.1');
   watch.interrupt.abort();
-  t.equal(await watch.ended(), 130);
+  t.equal(await watch.waitForExit(), 130);
   await sh('k create configmap new-2; sleep 0.1');
   t.equal(watch.output(), 'configmap/new-1\n');
 });
 
 t.test('completion offers commands, flags, objects and files', async (t) => {
-  const expected = {
+  const completionsByLine = {
     kubec: ['kubectl'],
     'k rollout st': ['status'],
     'k get deplo': ['deployments'],
@@ -88,18 +88,18 @@ t.test('completion offers commands, flags, objects and files', async (t) => {
     'ls | kubelab exercise h': ['hint'],
     'kubelab kill sch': ['scheduler-0', 'scheduler-1'],
   };
-  for (const [line, words] of Object.entries(expected))
+  for (const [line, words] of Object.entries(completionsByLine))
     t.strictSame(await runUntilSettled(run, run.shell.complete(line, run.cluster.user.api)), words, line);
 });
 
 t.test("kubelab runs the user's scenario, and heals its faults after Ctrl+C", async (t) => {
   const steps = '[{ fault: { kind: pause, target: dns-0 } }, { expect: writes go on for 60s }]';
-  await startCommand('edit mine.yaml', [() => `title: Mine\nsteps: ${steps}\n`]).ended();
+  await startCommand('edit mine.yaml', [() => `title: Mine\nsteps: ${steps}\n`]).waitForExit();
   const scenario = startCommand('kubelab scenario run ./mine.yaml');
   await advanceTime(run, 1_000);
   t.match(await sh('kubelab status | grep dns-0'), /paused/);
   scenario.interrupt.abort();
-  t.equal(await scenario.ended(), 130);
+  t.equal(await scenario.waitForExit(), 130);
   t.match(await sh('sleep 1; kubelab status | grep dns-0'), /running/);
   t.match(await shell(run, 'kubelab backup'), { code: 2, output: /need a real cluster/ });
 });

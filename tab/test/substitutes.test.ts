@@ -56,8 +56,8 @@ t.test('compressed data has the formats of Node.js', async (t) => {
 
 t.test('RE2 accepts every pattern that passes the quick validity check', async (t) => {
   const parts = ['', ...'a^$.|+*?()', '\\.', '[+-]', '[9-0]', '[a-c-e]', '(?='];
-  const extend = (patterns: string[]) => patterns.flatMap((start) => parts.map((part) => start + part));
-  const plain = extend(extend(parts)).filter(isPlainlyValid);
+  const appendEachPart = (patterns: string[]) => patterns.flatMap((start) => parts.map((part) => start + part));
+  const plain = appendEachPart(appendEachPart(parts)).filter(isPlainlyValid);
   t.ok(plain.length > 500);
   t.doesNotThrow(() => plain.map((pattern) => compilePattern(pattern)));
 });

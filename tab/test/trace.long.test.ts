@@ -13,7 +13,7 @@ async function traced(flags: string, work: () => Promise<unknown>): Promise<stri
   const interrupt = new AbortController();
   const pieces: string[] = [];
   const stdout = (text: string) => void pieces.push(text);
-  const finished = run.shell.run(`kubelab trace ${flags}`, {
+  const traceExit = run.shell.run(`kubelab trace ${flags}`, {
     stdout,
     stderr: () => {},
     signal: interrupt.signal,
@@ -23,7 +23,7 @@ async function traced(flags: string, work: () => Promise<unknown>): Promise<stri
   await work();
   await advanceTime(run, 2_000);
   interrupt.abort();
-  await runUntilSettled(run, finished);
+  await runUntilSettled(run, traceExit);
   return pieces.join('');
 }
 

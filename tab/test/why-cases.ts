@@ -12,14 +12,14 @@ interface WhyCase {
   /** The output of `kubelab why` must match this. */
   readonly shows: RegExp;
   /** The output of `kubelab why` must not match this. */
-  readonly hides?: RegExp;
+  readonly forbiddenOutput?: RegExp;
   /** The incident report must match this. */
   readonly incident?: RegExp;
   /** The exit code is 0, and there is no incident. */
   readonly isHealthy?: true;
 }
 
-const deployment = (name: string, container: object = {}) =>
+const applyDeployment = (name: string, container: object = {}) =>
   applyCommand('apps/v1', 'Deployment', name, {
     spec: {
       strategy: { type: 'Recreate' },
@@ -40,9 +40,9 @@ const deployment = (name: string, container: object = {}) =>
       },
     },
   });
-const http = { name: 'http', port: 80, targetPort: 'http' };
+const httpPort = { name: 'http', port: 80, targetPort: 'http' };
 const applyService = (name: string, spec: object = {}) =>
-  applyCommand('v1', 'Service', name, { spec: { selector: { app: name }, ports: [http], ...spec } });
+  applyCommand('v1', 'Service', name, { spec: { selector: { app: name }, ports: [httpPort], ...spec } });
 const policy = (spec: object) =>
   applyCommand('networking.k8s.io/v1', 'NetworkPolicy', 'rules', {
     spec: { podSelector: { matchLabels: { app: 'web' } }, ...spec },
@@ -78,17 +78,17 @@ const job = (backoffLimit: number, restartPolicy: string) =>
 const allowOnlyClient = policy({
   ingress: [{ from: [{ podSelector: { matchLabels: { run: 'client' } } }] }],
 });
-const headless = [
-  deployment('web'),
+const headlessSetUp = [
+  applyDeployment('web'),
   applyService('web', { clusterIP: 'None', ports: [] }),
   policy({ ingress: [{ ports: [{ port: 8_080 }] }] }),
 ];
 const secret = 'K create secret generic db --from-literal=PW=swordfish';
 const envFrom = [{ secretRef: { name: 'db' } }];
 const twoTiers = [
-  deployment('db'),
+  applyDeployment('db'),
   applyService('db'),
-  deployment('web', {
+  applyDeployment('web', {
     env: [{ name: 'UPSTREAM', value: 'http://db' }],
     readinessProbe: { httpGet: { path: '/ready', port: 8_080 }, periodSeconds: 2 },
   }),
@@ -111,8 +111,8 @@ const workload = (kind: string, spec: object, podSpec: object = {}) =>
   });
 const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } };
 const oneBadPort = [
-  deployment('web'),
-  applyService('web', { ports: [http, { name: 'admin', port: 81, targetPort: 'admin' }] }),
+  applyDeployment('web'),
+  applyService('web', { ports: [httpPort, { name: 'admin', port: 81, targetPort: 'admin' }] }),
 ];
 /**
  * Sets up the call chain client -> web -> db. The web pods have no readiness probe, so they stay ready if db
@@ -120,14 +120,14 @@ const oneBadPort = [
  */
 export const callChainSetUp = [
   'K create configmap settings --from-literal=UPSTREAM=http://db',
-  deployment('db'),
+  applyDeployment('db'),
   applyService('db'),
-  deployment('web', { envFrom: [{ configMapRef: { name: 'settings' } }] }),
+  applyDeployment('web', { envFrom: [{ configMapRef: { name: 'settings' } }] }),
   applyService('web'),
   runClient(),
 ];
 
-export const server = [deployment('web'), applyService('web')];
+export const server = [applyDeployment('web'), applyService('web')];
 
 export const whyCases: Readonly<Record<string, WhyCase>> = {
   refusing: {
@@ -176,7 +176,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     change: ['K scale deployment web --replicas=0'],
     whyArgs: 'deployment/web',
     shows: /is scaled to 0.*No problem found.*replicas: 1 -> 0/s,
-    hides: /Cause|To undo/,
+    forbiddenOutput: /Cause|To undo/,
     isHealthy: true,
   },
   'retried-job': {
@@ -198,7 +198,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   },
   hang: {
     setUp: [
-      deployment('web', {
+      applyDeployment('web', {
         ...scriptContainer('sleep 3600'),
         readinessProbe: { exec: { command: ['test', '!', '-e', '/tmp/hung'] }, periodSeconds: 2 },
       }),
@@ -229,16 +229,16 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   'slow-start': {
     setUp: server,
     change: [
-      deployment('web', {
+      applyDeployment('web', {
         startupProbe: neverStarts,
       }),
     ],
     shows: /Startup probe failed/,
-    hides: /Likely cause|To undo/,
+    forbiddenOutput: /Likely cause|To undo/,
   },
   'service-link': {
     setUp: [
-      deployment(
+      applyDeployment(
         'web',
         scriptContainer('if [ -n "$APP_PORT" ]; then echo "bad address $APP_PORT"; exit 1; fi; sleep 3600'),
       ),
@@ -246,19 +246,19 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     ],
     change: [applyService('app'), 'sleep 1', 'K set env deployment/web LOG_LEVEL=debug'],
     shows: /variable APP_PORT=tcp.*Last log line: bad address.*enableServiceLinks/s,
-    hides: /LOG_LEVEL|To undo/,
+    forbiddenOutput: /LOG_LEVEL|To undo/,
     incident: /exit code 1/,
   },
   'secret-in-log': {
-    setUp: [secret, deployment('web', { envFrom, ...scriptContainer('echo "login with $PW failed"; exit 1') })],
+    setUp: [secret, applyDeployment('web', { envFrom, ...scriptContainer('echo "login with $PW failed"; exit 1') })],
     whyArgs: 'deployment/web',
     shows: /Last log line: login with .* failed/,
-    hides: /swordfish/,
+    forbiddenOutput: /swordfish/,
   },
   'rotated-password': {
     setUp: [
       secret,
-      deployment('web', {
+      applyDeployment('web', {
         envFrom,
         ...scriptContainer('sleep 3600'),
         readinessProbe: { exec: { command: ['test', '!', '-e', '/tmp/rejected'] }, periodSeconds: 2 },
@@ -270,26 +270,26 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
       'K exec deployment/web -- touch /tmp/rejected',
     ],
     shows: /started before Secret.*kubectl rollout restart deployment\/web/s,
-    hides: /To undo|marlin/,
+    forbiddenOutput: /To undo|marlin/,
     incident: /rollout restart/,
   },
   'one-bad-port': {
     setUp: [...oneBadPort, runClient()],
     shows: /cannot be reached on port 81\/TCP/,
-    hides: /reached\n|port 80\//,
+    forbiddenOutput: /reached\n|port 80\//,
   },
   'ingress-good-port': {
     setUp: [...oneBadPort, ingress('other'), setIngressAddress],
     whyArgs: 'ingress/web',
     shows: /can connect/,
-    hides: /problem|81/,
+    forbiddenOutput: /problem|81/,
     isHealthy: true,
   },
   'client-good-port': {
     setUp: [...oneBadPort, runClient()],
     whyArgs: 'pod/client',
     shows: /is ready/,
-    hides: /port 81/,
+    forbiddenOutput: /port 81/,
     isHealthy: true,
   },
   'indirect-dependency': {
@@ -303,7 +303,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     change: [`K patch configmap settings -p '{"data":{"UPSTREAM":"http://bd"}}'`],
     whyArgs: 'deployment/web',
     shows: /Configuration change.*ConfigMap.*-> "http:..bd".*1 pod started before/s,
-    hides: /dependency|To undo/,
+    forbiddenOutput: /dependency|To undo/,
     isHealthy: true,
   },
   'job-quota': {
@@ -326,7 +326,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     shows: /exceeded quota: small/,
   },
   'replicaset-quota': {
-    setUp: [quota({ 'count/replicasets.apps': '0' }), deployment('web')],
+    setUp: [quota({ 'count/replicasets.apps': '0' }), applyDeployment('web')],
     whyArgs: 'deployment/web',
     shows: /cannot create its ReplicaSet.*exceeded quota: small/,
   },
@@ -343,26 +343,26 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     shows: /cannot create its PVC.*exceeded quota: small/,
   },
   protocol: {
-    setUp: [deployment('web'), applyService('web', { ports: [{ ...http, protocol: 'UDP' }] })],
+    setUp: [applyDeployment('web'), applyService('web', { ports: [{ ...httpPort, protocol: 'UDP' }] })],
     shows: /over UDP, but the protocols differ/,
   },
   'client-cut-off': {
     setUp: [...server, runClient(), runClient('other')],
     change: [allowOnlyClient],
     shows: /fails for some connections.*such as client-cut-off\/other/s,
-    hides: /cannot be reached/,
+    forbiddenOutput: /cannot be reached/,
     incident: /NetworkPolicy/,
   },
   'lost-role': {
     setUp: [
-      deployment('web'),
+      applyDeployment('web'),
       applyService('web', { selector: { app: 'web', role: 'primary' } }),
       'sleep 1',
       'K label pods --all role=primary',
     ],
     change: ['K label pods --all role=replica --overwrite'],
     shows: /was relabeled by kubernetes-admin/,
-    hides: /kubectl edit/,
+    forbiddenOutput: /kubectl edit/,
   },
   'failed-pod': {
     setUp: ['K run web --image=nginx --labels=app=web', applyService('web', { ports: [{ port: 80 }] })],
@@ -391,12 +391,12 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: [...server, ingress('other'), setIngressAddress],
     whyArgs: 'ingress/web',
     shows: /can connect/,
-    hides: /no controller/,
+    forbiddenOutput: /no controller/,
     isHealthy: true,
   },
-  headless: { setUp: headless, shows: /has 1 ready endpoint/, isHealthy: true },
+  headless: { setUp: headlessSetUp, shows: /has 1 ready endpoint/, isHealthy: true },
   'headless-client': {
-    setUp: [...headless, 'K run client --image=busybox -- sleep 3600'],
+    setUp: [...headlessSetUp, 'K run client --image=busybox -- sleep 3600'],
     whyArgs: 'client --to service/web:8080',
     shows: /can connect/,
     isHealthy: true,
@@ -408,7 +408,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   },
   'undeclared-port': {
     setUp: [
-      deployment('web', { ports: [{ containerPort: 9_090 }] }),
+      applyDeployment('web', { ports: [{ containerPort: 9_090 }] }),
       applyService('web', { ports: [{ port: 80, targetPort: 8_080 }] }),
       runClient(),
     ],

@@ -33,9 +33,9 @@ t.test('`kubelab why` reports a paused or isolated dependency', async (t) => {
     ['kubectl create namespace chain', 'sleep 0.1', ...callChainSetUp, 'sleep 8'].join(' && '),
     'chain',
   );
-  const db = await mustSucceed('K get pods -l app=db -o jsonpath={.items[0].metadata.name}', 'chain');
+  const dbPodName = await mustSucceed('K get pods -l app=db -o jsonpath={.items[0].metadata.name}', 'chain');
   for (const fault of ['pause', 'isolate']) {
-    await mustSucceed(`kubelab chaos inject ${fault} pod/chain/${db}`);
+    await mustSucceed(`kubelab chaos inject ${fault} pod/chain/${dbPodName}`);
     const output =
       /but a dependency is failing.*connects to Service chain\/db.*because Fault f\d+ is active/s;
     t.match(await sh('kubelab why service/web -n chain'), { code: 1, output }, fault);
@@ -99,11 +99,11 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
   await advanceTime(run, 13_000);
   for (const [name, { change = ['true'] }] of cases) await mustSucceed(change.join(' && '), name);
   await advanceTime(run, 20_000);
-  for (const [name, { whyArgs = 'service/web', shows, hides, incident, isHealthy }] of cases) {
+  for (const [name, { whyArgs = 'service/web', shows, forbiddenOutput, incident, isHealthy }] of cases) {
     const { code, output } = await sh(`kubelab why ${whyArgs} -n ${name}`);
     t.match(output, shows, name);
     t.equal(code, isHealthy ? 0 : 1, `${name}: exit code`);
-    if (hides) t.notMatch(output, hides, `${name}: no misleading diagnosis`);
+    if (forbiddenOutput) t.notMatch(output, forbiddenOutput, `${name}: no misleading diagnosis`);
     if (incident) t.match(await reportsIn(name), incident, `${name}: incident`);
     if (isHealthy) t.strictSame(await incidentsIn(name), [], `${name}: no incident`);
   }

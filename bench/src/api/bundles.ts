@@ -150,7 +150,7 @@ function generateSchema(nodes: number): Schema {
 }
 
 const stringSchema = (description: string): Schema => ({ type: 'string', description });
-const duration = '^(0|(([0-9]+)h)?(([0-9]+)m)?(([0-9]+)s)?(([0-9]+)ms)?)$';
+const durationPattern = '^(0|(([0-9]+)h)?(([0-9]+)m)?(([0-9]+)s)?(([0-9]+)ms)?)$';
 
 const keySelector: Schema = {
   type: 'object',
@@ -190,14 +190,14 @@ const labelSelector: Schema = {
   'x-kubernetes-map-type': 'atomic',
 };
 
-const endpoint: Schema = {
+const endpointSchema: Schema = {
   type: 'object',
   description: 'A server that is called with the given credentials, and the time limit of each call.',
   required: ['url'],
   properties: {
     url: { ...stringSchema('Address of the server.'), pattern: '^https?://.+$', maxLength: 2_048 },
     port: { anyOf: [{ type: 'integer' }, { type: 'string' }], 'x-kubernetes-int-or-string': true },
-    timeout: { ...stringSchema('Time limit of each call, such as 30s.'), pattern: duration },
+    timeout: { ...stringSchema('Time limit of each call, such as 30s.'), pattern: durationPattern },
     minVersion: {
       ...stringSchema('The lowest accepted version of TLS.'),
       enum: ['TLS10', 'TLS11', 'TLS12', 'TLS13'],
@@ -207,7 +207,7 @@ const endpoint: Schema = {
   },
 };
 
-const environment: Schema = {
+const envSchema: Schema = {
   type: 'array',
   description: 'Environment variables of the container.',
   items: {
@@ -227,10 +227,10 @@ const fieldTemplates = [
   { name: 'replicas', schema: { type: 'integer', format: 'int32', minimum: 0, default: 1 } },
   { name: 'paused', schema: { type: 'boolean', description: 'Whether changes are applied later.' } },
   { name: 'selector', schema: labelSelector },
-  { name: 'interval', schema: { ...stringSchema('Time between two checks.'), pattern: duration } },
-  { name: 'endpoint', schema: endpoint },
+  { name: 'interval', schema: { ...stringSchema('Time between two checks.'), pattern: durationPattern } },
+  { name: 'endpoint', schema: endpointSchema },
   { name: 'arguments', schema: { type: 'array', items: { type: 'string' } } },
-  { name: 'env', schema: environment },
+  { name: 'env', schema: envSchema },
 ].map(({ name, schema }) => ({ name, schema, nodes: countSchemaNodes(schema) }));
 
 function countSchemaNodes({ properties = {}, items, additionalProperties }: Schema): number {

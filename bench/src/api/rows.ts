@@ -23,7 +23,7 @@ export interface ApiRow {
 
 const namespace = '/api/v1/namespaces/bench';
 const podsPath = `${namespace}/pods`;
-const fewPods = '/api/v1/namespaces/few/pods';
+const fewPodsPath = '/api/v1/namespaces/few/pods';
 const warmPods = '/api/v1/namespaces/warm/pods';
 const configMapsPath = `${namespace}/configmaps`;
 const podsMax = 10_000;
@@ -49,11 +49,11 @@ function buildPod(name: string): object {
   };
 }
 
-async function timed(work: Promise<HttpResult>, latencies: number[], expected = 200): Promise<HttpResult> {
+async function timed(work: Promise<HttpResult>, latencies: number[], expectedCode = 200): Promise<HttpResult> {
   const startedMs = performance.now();
   const response = await work;
   latencies.push(performance.now() - startedMs);
-  if (response.code !== expected)
+  if (response.code !== expectedCode)
     throw new Error(`${response.code}: ${response.body.toString().slice(0, 300)}`);
   return response;
 }
@@ -79,10 +79,10 @@ export async function load(
 ): Promise<ApiMeasurement> {
   const latencies: number[] = [];
   const startedMs = performance.now();
-  const endMs = startedMs + (limit.seconds ?? 3_600) * 1000;
+  const endAtMs = startedMs + (limit.seconds ?? 3_600) * 1000;
   let nextIndex = 0;
   const runClient = async () => {
-    while (performance.now() < endMs && nextIndex < (limit.count ?? Number.POSITIVE_INFINITY)) {
+    while (performance.now() < endAtMs && nextIndex < (limit.count ?? Number.POSITIVE_INFINITY)) {
       const callIndex = nextIndex;
       nextIndex += 1;
       await sendRequest(callIndex, latencies);
@@ -107,7 +107,7 @@ export const apiRows: readonly ApiRow[] = [
         await cluster.call('POST', `/api/v1/namespaces/${name}/serviceaccounts`, account);
       }
       return load(1, { count: 100 }, (n, latencies) =>
-        timed(cluster.call('POST', fewPods, buildPod(`p-${n}`)), latencies, 201),
+        timed(cluster.call('POST', fewPodsPath, buildPod(`p-${n}`)), latencies, 201),
       );
     },
   },
@@ -144,7 +144,7 @@ export const apiRows: readonly ApiRow[] = [
   {
     name: 'list 100 pods, 8 clients',
     measure: (cluster, seconds) =>
-      load(8, { seconds }, (_n, latencies) => timed(cluster.call('GET', fewPods), latencies)),
+      load(8, { seconds }, (_n, latencies) => timed(cluster.call('GET', fewPodsPath), latencies)),
   },
   {
     name: 'list 10,000 pods, 1 client',
@@ -157,11 +157,11 @@ export const apiRows: readonly ApiRow[] = [
     },
   },
   ...(['yaml', 'vnd.kubernetes.protobuf'] as const).map(
-    (form): ApiRow => ({
-      name: `list 10,000 pods as ${form}, 1 client`,
+    (format): ApiRow => ({
+      name: `list 10,000 pods as ${format}, 1 client`,
       measure: (cluster, seconds) =>
         load(1, { seconds }, (_n, latencies) =>
-          timed(cluster.call('GET', podsPath, undefined, { accept: `application/${form}` }), latencies),
+          timed(cluster.call('GET', podsPath, undefined, { accept: `application/${format}` }), latencies),
         ),
     }),
   ),
@@ -210,15 +210,15 @@ export const apiRows: readonly ApiRow[] = [
   },
   {
     name: 'write to event, 1 watcher',
-    measure: (cluster) => fanOut(cluster, 'one', 1, 200),
+    measure: (cluster) => measureWatchFanOut(cluster, 'one', 1, 200),
   },
   {
     name: `write to event, ${watchersMax.toLocaleString('en-US')} watchers`,
-    measure: (cluster) => fanOut(cluster, 'many', watchersMax, fanOutWrites),
+    measure: (cluster) => measureWatchFanOut(cluster, 'many', watchersMax, fanOutWrites),
   },
   {
     name: `write to event after warm-up, ${watchersMax.toLocaleString('en-US')} watchers`,
-    measure: (cluster) => fanOut(cluster, 'later', watchersMax, laterFanOutWrites),
+    measure: (cluster) => measureWatchFanOut(cluster, 'later', watchersMax, laterFanOutWrites),
   },
   {
     name: 'create pod with a webhook, 16 clients',
@@ -263,7 +263,7 @@ function bundleInstallRow(bundle: Bundle, id: string, command: readonly string[]
 }
 
 /** Measures from sending a write until each watcher has received its event. The rate counts events. */
-async function fanOut(
+async function measureWatchFanOut(
   cluster: ApiCluster,
   name: string,
   watchers: number,

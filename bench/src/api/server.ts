@@ -134,9 +134,9 @@ export class ApiCluster {
     return this.#client.call(method, path, headerLines, body === undefined ? '' : JSON.stringify(body));
   }
 
-  /** Starts a watch and calls `event` for each event. Resolves when the response starts. */
-  watch(path: string, event: (piece: Buffer) => void, onClose?: () => void): Promise<() => void> {
-    return this.#client.watch(path, event, onClose);
+  /** Starts a watch and calls `onEvent` for each event. Resolves when the response starts. */
+  watch(path: string, onEvent: (piece: Buffer) => void, onClose?: () => void): Promise<() => void> {
+    return this.#client.watch(path, onEvent, onClose);
   }
 
   /**

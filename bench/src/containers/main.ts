@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { measureStartupMs } from '../cluster.js';
 import { machine } from '../machine.js';
 import { median } from '../median.js';
-import { engineSeconds } from './process-tree.js';
+import { readDockerCpuSeconds } from './process-tree.js';
 import { BenchProject } from './project.js';
 
 const settleMs = 60_000;
@@ -49,10 +49,10 @@ async function idlePercent(project: BenchProject): Promise<{
 }> {
   const filter = `label=com.docker.compose.project=${project.name}`;
   const ids = project.run('docker', 'ps', '--quiet', '--no-trunc', '--filter', filter).split('\n');
-  const cpuBefore = engineSeconds(ids);
+  const cpuBefore = readDockerCpuSeconds(ids);
   const startedMs = performance.now();
   await sleep(idleMs);
-  const cpuAfter = engineSeconds(ids);
+  const cpuAfter = readDockerCpuSeconds(ids);
   const percent = (seconds: number) => (100_000 * seconds) / (performance.now() - startedMs);
   return {
     containersPercent: percent(cpuAfter.containers - cpuBefore.containers),
@@ -79,13 +79,13 @@ function printReport(json: boolean, metrics: Metrics): void {
   }
   const formatSeconds = (value: number) => `${value.toFixed(0)} s`;
   const percent = (value: number) => `${value.toFixed(1)} %`;
-  const each = (values: readonly number[]) => values.map((value) => `${value.toFixed(1)} s`).join(', ');
+  const formatRounds = (values: readonly number[]) => values.map((value) => `${value.toFixed(1)} s`).join(', ');
   const { processSeconds, composeSeconds } = metrics;
   const rows: readonly (readonly [string, string])[] = [
     ['image', `${(metrics.imageBytes / 1e6).toFixed(0)} MB`],
     ['build, nothing cached but the base image', formatSeconds(metrics.buildSeconds)],
-    ['kubelab up, a new cluster of processes', each(processSeconds)],
-    ['docker compose up, a new cluster with a built image', each(composeSeconds)],
+    ['kubelab up, a new cluster of processes', formatRounds(processSeconds)],
+    ['docker compose up, a new cluster with a built image', formatRounds(composeSeconds)],
     ['ratio of the medians', (median(composeSeconds) / median(processSeconds)).toFixed(1)],
     ['idle, of one CPU: what runs in the containers', percent(metrics.containersPercent)],
     ['idle, of one CPU: the engine and its health checks', percent(metrics.enginePercent)],

@@ -124,8 +124,8 @@ function formatTable(rows: Record<string, CommandDurations>): string[] {
       .join('')
       .trimEnd();
   const formatCell = (command: string, seconds: readonly number[] = []) => {
-    const healthy = median(rows.healthy?.[command] ?? []);
-    const isSlow = Math.max(...seconds) > Math.max(1.5 * healthy, healthy + 1);
+    const healthyMedian = median(rows.healthy?.[command] ?? []);
+    const isSlow = Math.max(...seconds) > Math.max(1.5 * healthyMedian, healthyMedian + 1);
     return `${median(seconds).toFixed(2)} (${Math.max(...seconds).toFixed(2)})${isSlow ? ' !' : ''}`;
   };
   return [

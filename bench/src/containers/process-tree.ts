@@ -38,7 +38,7 @@ function readEntry(pid: number): ProcessEntry | undefined {
   }
 }
 
-export interface EngineSeconds {
+export interface DockerCpuSeconds {
   /** Processes in the containers: components and pods. */
   readonly containers: number;
   /** The engine and its helper processes, mainly for health checks. */
@@ -46,7 +46,7 @@ export interface EngineSeconds {
 }
 
 /** CPU seconds that these containers have used so far, and those of the Docker engine that runs them. */
-export function engineSeconds(containerIds: readonly string[]): EngineSeconds {
+export function readDockerCpuSeconds(containerIds: readonly string[]): DockerCpuSeconds {
   const processesByPid = processes();
   const shims = new Set<number>();
   let engine = 0;

@@ -21,7 +21,7 @@ interface Result {
 const objectCount = 2_000;
 const parallelLists = 200;
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
-const flowSchemas = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas';
+const flowSchemasPath = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas';
 
 /**
  * Measures the GET latency of a quiet client in three runs: with no other load; while a busy client runs 200
@@ -69,7 +69,7 @@ async function prepare(cluster: ApiCluster): Promise<void> {
 
 /** Assigns both users to the "exempt" priority level. */
 async function exemptUsers(cluster: ApiCluster): Promise<void> {
-  const everything = {
+  const matchAllRule = {
     verbs: ['*'],
     apiGroups: ['*'],
     resources: ['*'],
@@ -77,12 +77,12 @@ async function exemptUsers(cluster: ApiCluster): Promise<void> {
     namespaces: ['*'],
   };
   const subjects = ['busy', 'quiet'].map((name) => ({ kind: 'User', user: { name } }));
-  await createObject(cluster, flowSchemas, {
+  await createObject(cluster, flowSchemasPath, {
     metadata: { name: 'bench' },
     spec: {
       priorityLevelConfiguration: { name: 'exempt' },
       matchingPrecedence: 2,
-      rules: [{ subjects, resourceRules: [everything] }],
+      rules: [{ subjects, resourceRules: [matchAllRule] }],
     },
   });
 }
@@ -102,20 +102,20 @@ async function measure(
     }
   };
   const listLoops = Array.from({ length: parallel }, listRepeatedly);
-  const get = async () => {
+  const getAsQuietUser = async () => {
     const { code } = await cluster.call('GET', `${configMapsPath}/map-1`, undefined, {
       'impersonate-user': 'quiet',
     });
     if (code !== 200) throw new Error(`a request of the quiet client got ${code}`);
   };
   // All clients connect before the measurement.
-  while (parallel > 0 && listCount === 0) await get();
+  while (parallel > 0 && listCount === 0) await getAsQuietUser();
   listCount = 0;
   const startedMs = performance.now();
   const latenciesMs: number[] = [];
   while (performance.now() - startedMs < seconds * 1_000) {
     const sentAtMs = performance.now();
-    await get();
+    await getAsQuietUser();
     latenciesMs.push(performance.now() - sentAtMs);
   }
   const tookSeconds = (performance.now() - startedMs) / 1_000;

@@ -62,7 +62,7 @@ function buildLogBatch(
  * stopped kubelet node-1, and sends the lines numbered `from` up to `to` as fast as the service accepts them.
  * Line 0 has the time `startMs`.
  */
-export async function fill(
+export async function fillLogHistory(
   cluster: BenchCluster,
   { from, to, startMs }: { readonly from: number; readonly to: number; readonly startMs: number },
 ): Promise<void> {

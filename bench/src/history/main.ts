@@ -4,7 +4,7 @@ import { machine } from '../machine.js';
 import { median } from '../median.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
 import { processMetrics } from '../workloads/process-metrics.js';
-import { fill, msPerLine } from './fill.js';
+import { fillLogHistory, msPerLine } from './fill.js';
 import { type FloodMetrics, measureFlood } from './flood.js';
 import { HistoryClient } from './history.js';
 
@@ -58,7 +58,7 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
     await cluster.processes.kubelab('stop', 'node-1');
     const startMs = Math.floor(Date.now() - (sizes.at(-1) ?? 0) * msPerLine);
     for (const [index, lines] of sizes.entries()) {
-      await fill(cluster, { from: sizes[index - 1] ?? 0, to: lines, startMs });
+      await fillLogHistory(cluster, { from: sizes[index - 1] ?? 0, to: lines, startMs });
       await cluster.processes.kubelab('stop', 'history-0');
       await cluster.processes.kubelab('start', 'history-0');
       const { pid } = await cluster.component('history-0');

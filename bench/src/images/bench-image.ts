@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { blobsOf, decompressed, ImageStore, loadImages, machineArchitecture } from '@kubelab/registry';
+import { blobsOf, decompress, ImageStore, loadImages, machineArchitecture } from '@kubelab/registry';
 import { MockRegistry } from '@kubelab/registry/mock';
 import { createRealWorld } from '@kubelab/world';
 import { runCommand } from './commands.js';
@@ -100,7 +100,7 @@ async function extractLayers(workDirectory: string, path: string): Promise<strin
     const name = `${index}.tar`;
     await pipeline(
       createReadStream(store.blobPath(digest)),
-      decompressed,
+      decompress,
       createWriteStream(join(workDirectory, name)),
     );
     return name;

@@ -31,11 +31,11 @@ export async function measureDocker({ archive, references, sources }: BenchImage
  * containers get no network.
  */
 export async function measureContainerd({ folder, archive, references, sources }: BenchImage): Promise<Metrics> {
-  const home = await mkdtemp(join(folder, 'containerd-'));
-  const addressFlag = `--address=${home}/socket`;
-  const disabled = ['io.containerd.grpc.v1.cri', 'io.containerd.internal.v1.opt'];
-  await writeFile(`${home}/config.toml`, `version = 2\ndisabled_plugins = ${JSON.stringify(disabled)}\n`);
-  const flags = [addressFlag, `--config=${home}/config.toml`, `--root=${home}/root`, `--state=${home}/state`];
+  const daemonDirectory = await mkdtemp(join(folder, 'containerd-'));
+  const addressFlag = `--address=${daemonDirectory}/socket`;
+  const disabledPlugins = ['io.containerd.grpc.v1.cri', 'io.containerd.internal.v1.opt'];
+  await writeFile(`${daemonDirectory}/config.toml`, `version = 2\ndisabled_plugins = ${JSON.stringify(disabledPlugins)}\n`);
+  const flags = [addressFlag, `--config=${daemonDirectory}/config.toml`, `--root=${daemonDirectory}/root`, `--state=${daemonDirectory}/state`];
   const daemon = spawn('containerd', flags, { stdio: 'ignore' });
   await once(daemon, 'spawn');
   const ctr = (...args: string[]) => runCommand('ctr', [addressFlag, '--connect-timeout=60s', ...args]);
@@ -43,9 +43,9 @@ export async function measureContainerd({ folder, archive, references, sources }
   try {
     await ctr('version');
     for (const source of sources) {
-      const fetch = source === 'archive' ? ['import', archive] : ['pull', '--plain-http', references.registry];
+      const fetchArgs = source === 'archive' ? ['import', archive] : ['pull', '--plain-http', references.registry];
       const seconds = await measureSeconds(async () => {
-        await ctr('images', ...fetch);
+        await ctr('images', ...fetchArgs);
         await ctr('run', '--detach', '--null-io', references[source], containerName);
       });
       metrics.set(`${source} to running container, s`, seconds);

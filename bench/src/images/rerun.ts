@@ -17,14 +17,14 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
     const args = ['test', '--scenario', await writeScenario(image, source), '--report', reportDirectory];
     const startedMs = Date.now();
     await kubelab(checkout, args, cacheEnvironment(image));
-    const exitedMs = Date.now();
+    const exitedAtMs = Date.now();
     const {
       cases: [testCase],
     }: { cases: [Record<'fromMs' | 'toMs', number>] } = JSON.parse(
       await readFile(join(reportDirectory, 'report.json'), 'utf8'),
     );
     const setup = (testCase.fromMs - startedMs) / 1_000;
-    const cleanupSeconds = (exitedMs - testCase.toMs) / 1_000;
+    const cleanupSeconds = (exitedAtMs - testCase.toMs) / 1_000;
     metrics.set(`${source}: setup, s`, setup);
     metrics.set(`${source}: cleanup, s`, cleanupSeconds);
     metrics.set(`${source}: setup and cleanup, s`, setup + cleanupSeconds);

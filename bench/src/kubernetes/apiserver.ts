@@ -14,10 +14,10 @@ export const apiserverSuite: Suite = async function* (cluster, seconds) {
   for (const { name, measure } of apiRows.filter((row) => !skippedRows.test(row.name))) {
     const cpuBeforeMs = cluster.totalCpuMs();
     const { perSecond, count } = await measure(cluster, seconds);
-    const eachMs = (cluster.totalCpuMs() - cpuBeforeMs) / count;
+    const cpuMsPerRequest = (cluster.totalCpuMs() - cpuBeforeMs) / count;
     yield { name, value: perSecond, unit: '/s' };
     if (name.includes('webhook'))
-      yield { name: 'CPU time per create with a webhook', value: eachMs, unit: ' ms' };
+      yield { name: 'CPU time per create with a webhook', value: cpuMsPerRequest, unit: ' ms' };
     if (name.startsWith('create 10,000'))
       yield memoryOf('apiserver: memory with 10,000 pods', cluster.pids.slice(1));
   }

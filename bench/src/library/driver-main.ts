@@ -14,11 +14,11 @@ const importMs = performance.now() - importStartedMs;
 /** Sends one request on a new connection, like a client that has just received the kubeconfig. */
 function awaitResponse(cluster: Cluster): Promise<void> {
   const [user] = cluster.kubeconfig.object.users;
-  const decode = (data: string | undefined) => Buffer.from(data ?? '', 'base64');
+  const decodeBase64 = (data: string | undefined) => Buffer.from(data ?? '', 'base64');
   return new Promise((resolve, reject) => {
     request(
       `${cluster.url}/api/v1/namespaces/default`,
-      { ca: cluster.caPem, cert: decode(user?.certData), key: decode(user?.keyData), agent: false },
+      { ca: cluster.caPem, cert: decodeBase64(user?.certData), key: decodeBase64(user?.keyData), agent: false },
       (response) => {
         response.resume();
         if (response.statusCode !== 200) reject(new Error(`answered ${response.statusCode}`));

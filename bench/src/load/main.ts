@@ -89,15 +89,15 @@ async function measureProcessCluster(options: LoadOptions): Promise<Metrics> {
 async function measureEmbeddedCluster(options: LoadOptions): Promise<Metrics> {
   const script = join(options.root, 'bench/dist/src/load/embedded-main.js');
   const child = spawn(process.execPath, [script], { stdio: ['pipe', 'pipe', 'inherit'] });
-  const exited = once(child, 'exit');
+  const childExit = once(child, 'exit');
   try {
-    const [line] = await Promise.race([once(createInterface(child.stdout), 'line'), exited]);
+    const [line] = await Promise.race([once(createInterface(child.stdout), 'line'), childExit]);
     const credentials: unknown = typeof line === 'string' ? JSON.parse(line) : undefined;
     if (!isAdminCredentials(credentials)) throw new Error('the embedded cluster did not start');
     return await measure(credentials, options);
   } finally {
     child.stdin.end();
-    await exited;
+    await childExit;
   }
 }
 
@@ -109,11 +109,11 @@ async function measure(credentials: AdminCredentials, options: LoadOptions): Pro
     const podsBefore = await readyPods(api);
     for (let count = 0; count < options.busyProcessCount; count += 1)
       busyProcesses.push(spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }));
-    const endMs = performance.now() + options.seconds * 1000;
+    const endAtMs = performance.now() + options.seconds * 1000;
     const latenciesMs: number[] = [];
     const failures: string[] = [];
     const repeatRequest = async (request: (round: number) => Promise<unknown>) => {
-      for (let round = 0; performance.now() < endMs; round += 1) {
+      for (let round = 0; performance.now() < endAtMs; round += 1) {
         const startedMs = performance.now();
         await request(round).catch((error: unknown) => failures.push(String(error)));
         latenciesMs.push(performance.now() - startedMs);

@@ -4,18 +4,18 @@ import type { ApiCluster } from '../api/server.js';
 import { largeCrds } from './definitions.js';
 
 const definitionCount = 60;
-const definitionsBytes = 5_800_000;
+const totalCrdBytes = 5_800_000;
 const rounds = 8;
 const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 
-export const churnTitle = `${definitionCount} CustomResourceDefinitions, ${definitionsBytes / 1e6} MB, created and deleted ${rounds} times`;
+export const churnTitle = `${definitionCount} CustomResourceDefinitions, ${totalCrdBytes / 1e6} MB, created and deleted ${rounds} times`;
 
 type Api = Pick<ApiCluster, 'call'>;
 
 /** Creates and deletes large CRDs repeatedly, and calls `measure` after each round. */
 export async function churnCrds(cluster: Api, measure: (when: string) => void): Promise<void> {
   for (let round = 1; round <= rounds; round += 1) {
-    await createAndDelete(cluster, largeCrds(definitionCount, definitionsBytes));
+    await createAndDelete(cluster, largeCrds(definitionCount, totalCrdBytes));
     measure(`round ${round}`);
   }
 }

@@ -50,11 +50,11 @@ function generateCrd(index: number, bytes: number): CustomResourceDefinition {
 function section(definitionIndex: number, sectionIndex: number): Schema {
   const fields = Array.from({ length: fieldsPerSection }, (_, index): [string, Schema] => {
     const name = `field${index}`;
-    const documented = { description: `${description} (${definitionIndex}.${sectionIndex}.${index})` };
-    if (index % 3 === 0) return [name, { ...documented, type: 'integer', minimum: 0, default: index }];
+    const baseSchema = { description: `${description} (${definitionIndex}.${sectionIndex}.${index})` };
+    if (index % 3 === 0) return [name, { ...baseSchema, type: 'integer', minimum: 0, default: index }];
     if (index % 3 === 1)
-      return [name, { ...documented, type: 'string', maxLength: 63, pattern: '^[a-z0-9-]*$' }];
-    return [name, { ...documented, type: 'array', maxItems: 16, items: { type: 'string', maxLength: 63 } }];
+      return [name, { ...baseSchema, type: 'string', maxLength: 63, pattern: '^[a-z0-9-]*$' }];
+    return [name, { ...baseSchema, type: 'array', maxItems: 16, items: { type: 'string', maxLength: 63 } }];
   });
   return {
     type: 'object',

@@ -34,8 +34,8 @@ export async function benchEmbeddedMemory({ root, json }: { root: string; json: 
   const { startCluster } = await import('kubelab');
   const cluster = await startCluster();
   const [user] = cluster.kubeconfig.object.users;
-  const decode = (data: string | undefined) => Buffer.from(data ?? '', 'base64');
-  const tls = { ca: cluster.caPem, cert: decode(user?.certData), key: decode(user?.keyData) };
+  const decodeBase64 = (data: string | undefined) => Buffer.from(data ?? '', 'base64');
+  const tls = { ca: cluster.caPem, cert: decodeBase64(user?.certData), key: decodeBase64(user?.keyData) };
   const client = new HttpClient(Number(new URL(cluster.url).port), tls);
   const call = (method: string, path: string, body?: object) =>
     client.call(method, path, 'content-type: application/json\r\n', body ? JSON.stringify(body) : '');

@@ -31,9 +31,9 @@ const retainersMax = 8;
 const growthBytesMin = 32 * 1024;
 const pathLengthMax = 3;
 /** The fields of these classes do not identify a place in the source code. */
-const genericClass = /^(\{|(global|Object|Array|Map|Set|Buffer|Uint8Array)$)/;
+const genericClassPattern = /^(\{|(global|Object|Array|Map|Set|Buffer|Uint8Array)$)/;
 
-export function heapGrowth(before: Census, after: Census): HeapGrowth {
+export function computeHeapGrowth(before: Census, after: Census): HeapGrowth {
   const total = (census: Census) => [...census.values()].reduce((sum, bytes) => sum + bytes, 0);
   const retainers = [...after]
     .map(([name, bytes]) => ({ name, growthBytes: bytes - (before.get(name) ?? 0) }))
@@ -92,7 +92,7 @@ class HeapGraph {
   /** Returns `Class.property`, or undefined if the node has no specific class. */
   fieldName(node: number, property: string): string | undefined {
     const className = this.#data.strings[this.#readNodeField(node, 'name')] ?? '';
-    const isInstance = this.typeOf(node) === 'object' && !genericClass.test(className);
+    const isInstance = this.typeOf(node) === 'object' && !genericClassPattern.test(className);
     return isInstance ? `${className}.${property}` : undefined;
   }
 

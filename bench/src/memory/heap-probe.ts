@@ -18,12 +18,12 @@ export class HeapProbe {
   async up(cluster: TestCluster): Promise<void> {
     const url = new URL('./heap-probe-main.js', import.meta.url);
     url.searchParams.set('directory', this.#directory);
-    const flags = process.env.KUBELAB_BENCH_NODE_FLAGS ?? '';
-    process.env.KUBELAB_BENCH_NODE_FLAGS = `${flags} --import=${url}`;
+    const originalFlags = process.env.KUBELAB_BENCH_NODE_FLAGS ?? '';
+    process.env.KUBELAB_BENCH_NODE_FLAGS = `${originalFlags} --import=${url}`;
     try {
       await cluster.up();
     } finally {
-      process.env.KUBELAB_BENCH_NODE_FLAGS = flags;
+      process.env.KUBELAB_BENCH_NODE_FLAGS = originalFlags;
     }
   }
 

@@ -38,22 +38,22 @@ export class SteadyReport {
 
   summary(phases: Phases, machineInfo: { readonly machine: string; readonly commit: string }): void {
     const { fresh, middle, threeQuarters, end, idle } = phases;
-    const growthSince = (title: string, earlier: Sample) => [
+    const formatGrowthTable = (title: string, earlierSample: Sample) => [
       formatRow(title, ['proportional', 'anonymous']),
-      ...[...end].map(([name, usage]) => formatRow(name, growthOf(earlier.get(name), usage))),
+      ...[...end].map(([name, usage]) => formatRow(name, formatGrowth(earlierSample.get(name), usage))),
       '',
     ];
     const total = end.get('all');
     this.#print({ ...machineInfo, ...phases }, [
-      ...growthSince('growth in the second half', middle),
-      ...growthSince('growth in the last quarter', threeQuarters),
+      ...formatGrowthTable('growth in the second half', middle),
+      ...formatGrowthTable('growth in the last quarter', threeQuarters),
       formatRow('MiB at the end of the work', [mib(total?.proportionalBytes), mib(total?.anonymousBytes)]),
-      formatRow('idle, above the new cluster', growthOf(fresh.get('all'), idle.get('all'))),
+      formatRow('idle, above the new cluster', formatGrowth(fresh.get('all'), idle.get('all'))),
       `${machineInfo.machine}, commit ${machineInfo.commit}`,
     ]);
   }
 
-  heapGrowth(pair: SnapshotPair, growth: HeapGrowth): void {
+  printHeapGrowth(pair: SnapshotPair, growth: HeapGrowth): void {
     const sizes = `${mib(growth.beforeBytes)} MiB live in the middle, ${mib(growth.afterBytes)} at the end`;
     const kib = (bytes: number) => `+${Math.round(bytes / 1024)} KiB`.padStart(12);
     this.#print({ ...pair, ...growth }, [
@@ -71,7 +71,7 @@ export class SteadyReport {
   }
 }
 
-function growthOf(before: Usage | undefined, after: Usage | undefined): string[] {
+function formatGrowth(before: Usage | undefined, after: Usage | undefined): string[] {
   if (before === undefined || after === undefined) return [];
   const keys = ['proportionalBytes', 'anonymousBytes'] as const;
   return keys.map((key) => `${(100 * (after[key] / before[key] - 1)).toFixed(1)} %`);

@@ -4,12 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@kubelab/world/helpers';
 import { machine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
-import { sumBytesByRetainer, heapGrowth } from './heap-census.js';
+import { sumBytesByRetainer, computeHeapGrowth } from './heap-census.js';
 import { HeapProbe } from './heap-probe.js';
 import { runSnapshotCluster } from './snapshot-cluster.js';
 import { SteadyReport } from './steady-report.js';
 import { roundMs, SteadyWorkload } from './steady-work.js';
-import { diskBytes, meanOf, type Sample, usageSampler } from './usage.js';
+import { measureDiskBytes, meanOf, type Sample, usageSampler } from './usage.js';
 
 /** Time for the startup garbage to be collected. */
 const settleMs = 60_000;
@@ -48,7 +48,7 @@ export async function benchSteadyWork(options: Options): Promise<void> {
     await measureCluster(options, report);
     const readCensus = (path: string) => sumBytesByRetainer(JSON.parse(readFileSync(path, 'utf8')));
     for (const pair of await snapshots)
-      report.heapGrowth(pair, heapGrowth(readCensus(pair.middlePath), readCensus(pair.endPath)));
+      report.printHeapGrowth(pair, computeHeapGrowth(readCensus(pair.middlePath), readCensus(pair.endPath)));
   } finally {
     stopping.abort();
     await snapshots;
@@ -62,7 +62,7 @@ async function measureCluster({ root, seconds }: Options, report: SteadyReport):
   const probe = new HeapProbe();
   const show = async (when: string, samples: readonly Sample[]) => {
     const usage = meanOf(samples);
-    report.usage(when, usage, await diskBytes(processes.dataDirectory));
+    report.usage(when, usage, await measureDiskBytes(processes.dataDirectory));
     return usage;
   };
   try {

@@ -77,7 +77,7 @@ export function meanOf(samples: readonly Sample[]): Sample {
 }
 
 /** The size of each folder in the data directory, and the total under the name `all`. */
-export async function diskBytes(dataDirectory: string): Promise<ReadonlyMap<string, number>> {
+export async function measureDiskBytes(dataDirectory: string): Promise<ReadonlyMap<string, number>> {
   // du exits with 1 if a pod's files are deleted while it runs, but still prints the sizes.
   const { stdout } = await run('du', ['-kx', '-d1', dataDirectory], { timeoutMs: 60_000 });
   return new Map(

@@ -88,18 +88,18 @@ async function measureAlternately(
   // The first round warms up the JIT compiler, and its result is discarded.
   for (let turn = 0; turn <= count; turn += 1) {
     const isReverse = turn % 2 === 1;
-    const early = isReverse ? await measure(kubeProxy, row) : undefined;
+    const kubeProxySample = isReverse ? await measure(kubeProxy, row) : undefined;
     const sample = await measure(haproxy, row);
-    pairs.push({ haproxy: sample, kubeProxy: early ?? (await measure(kubeProxy, row)) });
+    pairs.push({ haproxy: sample, kubeProxy: kubeProxySample ?? (await measure(kubeProxy, row)) });
   }
   return pairs.slice(1);
 }
 
 async function measure(proxy: ProxyServer, row: Row): Promise<Sample> {
   const cpuSecondsBefore = proxy.cpuSeconds();
-  const headers = row.headers.flatMap((header) => ['-H', header]);
+  const headerArgs = row.headers.flatMap((header) => ['-H', header]);
   const url = `http://127.0.0.1:${proxy.port}${row.path}`;
-  const output = await run('wrk', ['-t1', `-c${clients}`, '-d1s', ...headers, url]);
+  const output = await run('wrk', ['-t1', `-c${clients}`, '-d1s', ...headerArgs, url]);
   const cpuSeconds = proxy.cpuSeconds() - cpuSecondsBefore;
   const requestCount = Number(/(\d+) requests in/.exec(output)?.[1]);
   const took = Number(/requests in ([\d.]+)s/.exec(output)?.[1]);

@@ -136,11 +136,11 @@ async function startNamespace(children: ChildProcess[]): Promise<number> {
     stdio: ['ignore', 'pipe', 'ignore'],
   });
   children.push(child);
-  const exited = once(child, 'close').then(() => {
+  const earlyExit = once(child, 'close').then(() => {
     throw new Error('this machine allows no network namespaces: run this as root');
   });
-  await Promise.race([once(child.stdout, 'data'), exited]);
-  exited.catch(() => undefined); // The child is killed when the benchmark exits.
+  await Promise.race([once(child.stdout, 'data'), earlyExit]);
+  earlyExit.catch(() => undefined); // The child is killed when the benchmark exits.
   return child.pid ?? 0;
 }
 

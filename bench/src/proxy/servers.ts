@@ -25,11 +25,11 @@ export interface Servers {
 
 /** Starts nginx, and in front of it HAProxy (one thread, TCP mode) and the data plane of kube-proxy. */
 export async function startServers(root: string, directory: string): Promise<Servers> {
-  const [nginxPort, haproxyPort, kubeProxyPort, debug] = await Promise.all([
-    freePort(),
-    freePort(),
-    freePort(),
-    freePort(),
+  const [nginxPort, haproxyPort, kubeProxyPort, debugPort] = await Promise.all([
+    findFreePort(),
+    findFreePort(),
+    findFreePort(),
+    findFreePort(),
   ]);
   const children = [
     spawnServer('nginx', [
@@ -44,7 +44,7 @@ export async function startServers(root: string, directory: string): Promise<Ser
     ]),
     spawnServer(
       process.execPath,
-      await endpointArgs({ root, directory, debug, listenPort: kubeProxyPort, to: nginxPort }),
+      await endpointArgs({ root, directory, debugPort, listenPort: kubeProxyPort, to: nginxPort }),
     ),
   ] as const;
   const stop = () => {
@@ -126,7 +126,7 @@ interface EndpointOptions {
   readonly root: string;
   readonly directory: string;
   /** The port of the endpoint component's own server (`--listen`). */
-  readonly debug: number;
+  readonly debugPort: number;
   readonly listenPort: number;
   readonly to: number;
 }
@@ -140,7 +140,7 @@ const nodeFlags = [
  * Returns the command line of endpoint.mjs, a TCP forwarder. It stands in for kube-proxy here, because it has
  * the same data plane and needs no cluster.
  */
-async function endpointArgs({ root, directory, debug, listenPort, to }: EndpointOptions): Promise<string[]> {
+async function endpointArgs({ root, directory, debugPort, listenPort, to }: EndpointOptions): Promise<string[]> {
   const pki = join(directory, 'pki');
   const name = 'endpoint-0';
   await ensurePki(createRealWorld({ host: 'bench' }), pki, [
@@ -151,7 +151,7 @@ async function endpointArgs({ root, directory, debug, listenPort, to }: Endpoint
     join(root, 'dist/endpoint.mjs'),
     ...flagArgs({
       '--name': name,
-      '--listen': `127.0.0.1:${debug}`,
+      '--listen': `127.0.0.1:${debugPort}`,
       '--ca-file': join(pki, 'ca.crt'),
       '--cert-file': join(pki, `${name}.crt`),
       '--key-file': join(pki, `${name}.key`),
@@ -167,7 +167,7 @@ function readCpuSeconds({ pid }: ChildProcess): number {
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
 }
 
-function freePort(): Promise<number> {
+function findFreePort(): Promise<number> {
   const server = createServer();
   return new Promise((resolve) => {
     server.listen(0, '127.0.0.1', () => {
@@ -178,9 +178,9 @@ function freePort(): Promise<number> {
 }
 
 async function untilListening(port: number): Promise<void> {
-  const endMs = Date.now() + startTimeoutMs;
+  const deadlineAtMs = Date.now() + startTimeoutMs;
   while (!(await responds(port))) {
-    if (Date.now() > endMs) throw new Error(`nothing listens at port ${port}`);
+    if (Date.now() > deadlineAtMs) throw new Error(`nothing listens at port ${port}`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }

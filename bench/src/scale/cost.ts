@@ -33,8 +33,8 @@ export async function measureCost(
   work: () => Promise<Usage>,
   historyPid?: number,
 ): Promise<Cost> {
-  const history = historyPid === undefined ? undefined : startUsageMeter(historyPid);
+  const readHistoryUsage = historyPid === undefined ? undefined : startUsageMeter(historyPid);
   const startedMs = performance.now();
   const client = await work();
-  return { name, ms: performance.now() - startedMs, client, ...(history && { history: history() }) };
+  return { name, ms: performance.now() - startedMs, client, ...(readHistoryUsage && { history: readHistoryUsage() }) };
 }

@@ -4,7 +4,7 @@ import { defaultConfiguration, Scheduler } from '@kubelab/scheduler';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import { machine } from '../machine.js';
-import { hollowNode, type Workload, workloads } from './workloads.js';
+import { buildHollowNode, type Workload, workloads } from './workloads.js';
 
 /** A workload that takes longer is stopped, and its results up to then are reported. */
 const timeoutMs = 120_000;
@@ -43,7 +43,7 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
   const world = createRealWorld({ host: 'bench' });
   const api = new MemoryApi();
   const { log } = silentTelemetry(world, 'scheduler', 'bench');
-  for (let index = 0; index < options.nodes; index += 1) api.put('nodes', hollowNode(index));
+  for (let index = 0; index < options.nodes; index += 1) api.put('nodes', buildHollowNode(index));
   for (const { resource, object } of workload.objects) api.put(resource, object);
   for (const pod of workload.existingPods(options.nodes, options.pods)) api.put('pods', pod);
   const scheduler = new Scheduler({

@@ -13,15 +13,15 @@ export interface Workload {
 }
 
 const zone = 'topology.kubernetes.io/zone';
-const host = 'kubernetes.io/hostname';
+const hostnameLabel = 'kubernetes.io/hostname';
 
 /** A node with 4 cores, 32 GiB and room for 110 pods, in one of ten zones. */
-export function hollowNode(index: number): Node {
+export function buildHollowNode(index: number): Node {
   const name = `hollow-${index}`;
   return {
     apiVersion: 'v1',
     kind: 'Node',
-    metadata: { name, labels: { [host]: name, [zone]: `zone-${index % 10}` } },
+    metadata: { name, labels: { [hostnameLabel]: name, [zone]: `zone-${index % 10}` } },
     spec: {},
     status: { allocatable: { cpu: '4', memory: '32Gi', pods: '110', 'ephemeral-storage': '100Gi' } },
   };
@@ -110,7 +110,7 @@ export const workloads: readonly Workload[] = [
       generatePods(count, (index) => {
         const group = `g${index % 4}`;
         const podAntiAffinity = {
-          requiredDuringSchedulingIgnoredDuringExecution: [affinityTerm(host, group)],
+          requiredDuringSchedulingIgnoredDuringExecution: [affinityTerm(hostnameLabel, group)],
         };
         return buildPod(`pod-${index}`, { group }, { affinity: { podAntiAffinity } });
       }),
@@ -134,7 +134,7 @@ export const workloads: readonly Workload[] = [
               },
               {
                 maxSkew: 5,
-                topologyKey: host,
+                topologyKey: hostnameLabel,
                 whenUnsatisfiable: 'ScheduleAnyway',
                 labelSelector: { matchLabels: { app: 'bench' } },
               },

@@ -20,8 +20,8 @@ export function drawChart(
   const scale = (width - marginLeft - right) / Math.log(max / min);
   const x = (ratio: number) => marginLeft + Math.log(ratio / min) * scale;
   const height = top + results.length * rowHeight + 34;
-  const grid = [0.5, 1, 2, 5, 10, 20, 50].filter((tick) => tick >= min && tick <= max);
-  const gridLines = grid.map(
+  const ticks = [0.5, 1, 2, 5, 10, 20, 50].filter((tick) => tick >= min && tick <= max);
+  const gridLines = ticks.map(
     (tick) =>
       `<line x1="${x(tick)}" x2="${x(tick)}" y1="${top - 6}" y2="${height - 28}" class="${tick === 1 ? 'one' : 'grid'}"/>` +
       `<text x="${x(tick)}" y="${height - 12}" text-anchor="middle" class="small">${tick}x</text>`,
@@ -29,14 +29,14 @@ export function drawChart(
   const bars = results.map((result, index) => {
     const y = top + index * rowHeight;
     const [barLeft, to] = [Math.min(x(1), x(result.ratio)), Math.max(x(1), x(result.ratio))];
-    const fill = result.ratio >= result.goal ? 'good' : result.ratio >= 1 ? 'fair' : 'poor';
+    const barClass = result.ratio >= result.goal ? 'good' : result.ratio >= 1 ? 'fair' : 'poor';
     const unit = result.unit === '/s' ? '/s' : ` ${result.unit}`;
     const metrics = [result.kubelab, result.etcd].map(({ value }) =>
       Math.round(value).toLocaleString('en-US'),
     );
     return (
       `<text x="${marginLeft - 10}" y="${y + 15}" text-anchor="end">${result.name}</text>` +
-      `<rect x="${barLeft}" y="${y + 3}" width="${Math.max(1, to - barLeft)}" height="16" rx="3" class="${fill}"/>` +
+      `<rect x="${barLeft}" y="${y + 3}" width="${Math.max(1, to - barLeft)}" height="16" rx="3" class="${barClass}"/>` +
       `<line x1="${x(result.goal)}" x2="${x(result.goal)}" y1="${y}" y2="${y + 22}" class="goal"/>` +
       `<text x="${Math.max(to, x(result.goal)) + 6}" y="${y + 15}" class="strong">${result.ratio.toFixed(result.ratio < 2 ? 2 : 1)}x</text>` +
       `<text x="${width - 8}" y="${y + 15}" text-anchor="end" class="small">${metrics.join(' | ')}${unit}</text>`

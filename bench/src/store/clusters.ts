@@ -33,7 +33,7 @@ export abstract class StoreCluster {
   }
 
   protected abstract memberCommand(member: number): readonly string[];
-  protected abstract driver(): readonly string[];
+  protected abstract driverCommand(): readonly string[];
   abstract endpoint(member: number): string;
   /** Address of the member's etcd gRPC API. */
   abstract etcdEndpoint(member: number): string;
@@ -68,7 +68,7 @@ export abstract class StoreCluster {
 
   /** Runs the load driver with one task, and returns its report. */
   async job(job: Omit<DriverTask, 'endpoints' | keyof Tls>): Promise<DriverReport> {
-    const [program = '', ...args] = this.driver();
+    const [program = '', ...args] = this.driverCommand();
     const endpoints = members.map((member) => this.endpoint(member));
     const task: DriverTask = { ...job, endpoints, ...this.tlsOf('driver') };
     const { stdout } = await execFileAsync(program, [...args, JSON.stringify(task)], {
@@ -172,7 +172,7 @@ export class KubelabCluster extends StoreCluster {
     ];
   }
 
-  protected driver(): readonly string[] {
+  protected driverCommand(): readonly string[] {
     return [process.execPath, ...nodeFlags(), join(this.#root, 'bench/dist/src/store/driver-main.js')];
   }
 
@@ -194,11 +194,11 @@ export class KubelabCluster extends StoreCluster {
 export class EtcdCluster extends StoreCluster {
   readonly name = 'etcd';
   readonly version: string;
-  readonly #driver: string;
+  readonly #driverPath: string;
 
-  constructor(directory: string, tlsOf: (name: string) => Tls, driver: string) {
+  constructor(directory: string, tlsOf: (name: string) => Tls, driverPath: string) {
     super(directory, tlsOf);
-    this.#driver = driver;
+    this.#driverPath = driverPath;
     const { stdout } = spawnSync('etcd', ['--version'], { encoding: 'utf8' });
     this.version = /etcd Version: (\S+)/.exec(stdout ?? '')?.[1] ?? '';
     if (this.version === '') throw new Error('there is no etcd to compare with: apt-get install etcd-server');
@@ -246,8 +246,8 @@ export class EtcdCluster extends StoreCluster {
     ];
   }
 
-  protected driver(): readonly string[] {
-    return [this.#driver];
+  protected driverCommand(): readonly string[] {
+    return [this.#driverPath];
   }
 
   leader(): number {

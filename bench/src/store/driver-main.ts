@@ -10,7 +10,7 @@ import type { DriverReport, DriverTask } from './job.js';
  * watchers' rate and not the writer's.
  */
 const writerLeadMax = 100;
-const fillBatch = 100;
+const fillBatchSize = 100;
 const gapWriteTimeoutMs = 100;
 const probeTimeoutMs = 500;
 const leaseSeconds = 3_600;
@@ -40,7 +40,7 @@ class Driver {
       case 'watch':
         return this.#watch();
       case 'fill':
-        return this.#fill();
+        return this.#fillStore();
       case 'longestGap':
         return this.#longestGap();
       case 'untilWritten':
@@ -132,13 +132,13 @@ class Driver {
     const watchStarts = Array.from({ length: clients }, (_, n) => {
       const watch = this.#store(n).watch({ key: prefix, rangeEnd: prefixEnd(prefix) });
       return new Promise<void>((resolve) => {
-        const follow = async () => {
+        const countEvents = async () => {
           for await (const { events } of watch) {
             resolve();
             received += events.length;
           }
         };
-        void follow();
+        void countEvents();
       });
     });
     await Promise.all(watchStarts);
@@ -154,14 +154,14 @@ class Driver {
     return { operations, seconds: (clock.monotonicMs() - fromMs) / 1_000, p50Ms: 0, p99Ms: 0 };
   }
 
-  async #fill(): Promise<DriverReport> {
+  async #fillStore(): Promise<DriverReport> {
     const { clients, keys } = this.#task;
     const { clock } = this.#world;
     const startedMs = clock.monotonicMs();
     const loop = async (store: Store) => {
       for (let firstIndex = this.#nextKeyIndex; firstIndex < keys; firstIndex = this.#nextKeyIndex) {
-        this.#nextKeyIndex += fillBatch;
-        const count = Math.min(fillBatch, keys - firstIndex);
+        this.#nextKeyIndex += fillBatchSize;
+        const count = Math.min(fillBatchSize, keys - firstIndex);
         const success = Array.from({ length: count }, (_, n) => ({
           type: 'put' as const,
           key: this.#keyAt(firstIndex + n),
@@ -195,7 +195,7 @@ class Driver {
     const { clock } = this.#world;
     const untilMs = clock.monotonicMs() + this.#task.seconds * 1_000;
     let lastMs: number | undefined;
-    let gapMs = 0;
+    let longestGapMs = 0;
     let writeCount = 0;
     while (clock.monotonicMs() < untilMs) {
       const isAcknowledged = await this.#store(0)
@@ -206,11 +206,11 @@ class Driver {
         );
       if (!isAcknowledged) continue;
       const nowMs = clock.monotonicMs();
-      if (lastMs !== undefined) gapMs = Math.max(gapMs, nowMs - lastMs);
+      if (lastMs !== undefined) longestGapMs = Math.max(longestGapMs, nowMs - lastMs);
       lastMs = nowMs;
       writeCount += 1;
     }
-    return { operations: writeCount, seconds: this.#task.seconds, p50Ms: gapMs, p99Ms: gapMs };
+    return { operations: writeCount, seconds: this.#task.seconds, p50Ms: longestGapMs, p99Ms: longestGapMs };
   }
 }
 

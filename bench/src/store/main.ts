@@ -8,7 +8,7 @@ import { drawChart } from './chart.js';
 import { type StoreCluster, buildEtcdDriver, EtcdCluster, KubelabCluster, type Tls } from './clusters.js';
 import {
   failoverRow,
-  fill,
+  fillStore,
   type Measurement,
   type Row,
   type RowResult,
@@ -58,7 +58,7 @@ export async function benchStore(options: StoreBenchOptions): Promise<void> {
       const rows = sizeRows(size).filter(({ name }) => isSelected(options, name));
       if (rows.length === 0) continue;
       await restartEmpty(clusters);
-      for (const cluster of clusters) await fill(cluster, size);
+      for (const cluster of clusters) await fillStore(cluster, size);
       for (const row of rows) results.push(await compareRow(row, kubelab, etcd, options));
     }
     printReport(results, options, [kubelab, etcd]);

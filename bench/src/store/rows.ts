@@ -124,7 +124,7 @@ export const failoverRow: Row = {
 };
 
 /** Writes `count` keys with values of `valueBytes`. */
-export async function fill(cluster: StoreCluster, count: number): Promise<void> {
+export async function fillStore(cluster: StoreCluster, count: number): Promise<void> {
   await cluster.job({
     operation: 'fill',
     clients: 20,

@@ -25,10 +25,10 @@ export class BenchCluster {
 
   async up(
     nodeCount: number,
-    hollowNodes: number,
+    hollowNodeCount: number,
     runtime: readonly string[] = ['--runtime', 'process'],
   ): Promise<void> {
-    await this.processes.up('--nodes', String(nodeCount), '--hollow-nodes', String(hollowNodes), ...runtime);
+    await this.processes.up('--nodes', String(nodeCount), '--hollow-nodes', String(hollowNodeCount), ...runtime);
   }
 
   /** Returns a component's process ID and address. `pid` is 0 if the component is not running. */

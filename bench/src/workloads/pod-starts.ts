@@ -9,8 +9,8 @@ import { measurePodTimes } from './pod-times.js';
 import { processMetrics } from './process-metrics.js';
 
 const singlePods = 11;
-const execs = 11;
-const goneWaitMs = 100;
+const execRounds = 11;
+const deletionPollMs = 100;
 /** A pause after a pod is Ready, while its server finishes loading and controllers write statuses. */
 const settleMs = 500;
 
@@ -75,7 +75,7 @@ async function removeAll(client: Client): Promise<void> {
   const namespace = 'default';
   for (const { metadata } of (await deployments.list({ namespace })).items)
     await deployments.delete({ namespace, name: metadata.name });
-  while ((await pods.list({ namespace })).items.length > 0) await sleep(goneWaitMs);
+  while ((await pods.list({ namespace })).items.length > 0) await sleep(deletionPollMs);
 }
 
 async function measureExec(cluster: BenchCluster, client: Client): Promise<number | undefined> {
@@ -87,9 +87,9 @@ async function measureExec(cluster: BenchCluster, client: Client): Promise<numbe
     return result.status === 0 ? performance.now() - startedMs : undefined;
   };
   const timeKubectl = (...args: readonly string[]) =>
-    Array.from({ length: execs }, () => kubectl(...args)).flatMap((ms) => ms ?? []);
-  const [exec, get] = [timeKubectl('exec', name, '--', 'true'), timeKubectl('get', 'pod', name)];
-  return exec.length === 0 ? undefined : Math.max(0, median(exec) - median(get));
+    Array.from({ length: execRounds }, () => kubectl(...args)).flatMap((ms) => ms ?? []);
+  const [execTimesMs, getTimesMs] = [timeKubectl('exec', name, '--', 'true'), timeKubectl('get', 'pod', name)];
+  return execTimesMs.length === 0 ? undefined : Math.max(0, median(execTimesMs) - median(getTimesMs));
 }
 
 /** The kubelet and containerd, and the processes that they and their children have started. */

@@ -30,7 +30,7 @@ export async function measurePodTimes(client: Client, workload: WorkloadOptions)
   const pods = client.for<Pod>(podKind);
   const labelSelector = `${label}=${workload.name}`;
   const { resourceVersion } = await pods.list({ namespace: 'default', labelSelector });
-  const follow = async () => {
+  const watchUntilReady = async () => {
     const options = { namespace: 'default', labelSelector, resourceVersion };
     for await (const { object } of pods.watch(options, stopping.signal)) {
       const { uid = '' } = object.metadata;
@@ -44,11 +44,11 @@ export async function measurePodTimes(client: Client, workload: WorkloadOptions)
     }
   };
   const timer = setTimeout(() => stopping.abort(), timeoutMs);
-  const following = follow();
+  const allReady = watchUntilReady();
   const startedMs = performance.now();
   try {
-    await client.for<Deployment>(deploymentKind).create(deployment(workload));
-    await following;
+    await client.for<Deployment>(deploymentKind).create(buildDeployment(workload));
+    await allReady;
   } finally {
     clearTimeout(timer);
     stopping.abort();
@@ -67,7 +67,7 @@ export async function measurePodTimes(client: Client, workload: WorkloadOptions)
   };
 }
 
-function deployment({ name, pods, probed, image = 'kubelab/echo' }: WorkloadOptions): Deployment {
+function buildDeployment({ name, pods, probed, image = 'kubelab/echo' }: WorkloadOptions): Deployment {
   const labels = { [label]: name };
   const probe = { httpGet: { path: '/healthz', port: 8080 }, periodSeconds: 1 };
   return {

@@ -28,7 +28,7 @@ export class ComponentQueries {
   readonly #context: WireContext;
   readonly #cluster: KnownCluster;
   readonly #targets = new Map<string, QueryTarget>();
-  readonly #defaults: QueryOptions = { connectedTimeoutMs, isDown: (name) => this.#isDown(name) };
+  readonly #defaultOptions: QueryOptions = { connectedTimeoutMs, isDown: (name) => this.#isDown(name) };
   readonly supervisor: Component;
 
   constructor(context: WireContext, knownCluster: KnownCluster) {
@@ -43,7 +43,7 @@ export class ComponentQueries {
     options?: QueryOptions,
   ): Promise<QueryValue<T> | MissingComponent> {
     return queryComponent(this.#context.world, this.getTarget(component), work, {
-      ...this.#defaults,
+      ...this.#defaultOptions,
       ...options,
     });
   }
@@ -54,7 +54,7 @@ export class ComponentQueries {
     options?: QueryOptions,
   ): Promise<PartialResult<T>> {
     const targets = components.map((component) => this.getTarget(component));
-    return queryComponents(this.#context.world, targets, work, { ...this.#defaults, ...options });
+    return queryComponents(this.#context.world, targets, work, { ...this.#defaultOptions, ...options });
   }
 
   /** Returns the connection to a component, and opens it on first use. */

@@ -31,7 +31,7 @@ export async function lockAtSupervisor(
     isReleased = true;
     return client.close();
   };
-  const hold = async (respond: (attempt: LockAttempt) => void, onGranted: () => void) => {
+  const holdLock = async (respond: (attempt: LockAttempt) => void, onGranted: () => void) => {
     const request = { head: { holder }, payload: noBytes };
     for (; !isReleased; await world.timers.sleep(retryMs)) {
       try {
@@ -56,6 +56,6 @@ export async function lockAtSupervisor(
       timeout.cancel();
       resolve(attempt);
     };
-    hold(respond, onGranted).catch(reject);
+    holdLock(respond, onGranted).catch(reject);
   });
 }

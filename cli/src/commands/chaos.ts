@@ -1,4 +1,4 @@
-import { type FaultOptions, faultTypes, hyphenated } from '@kubelab/chaos';
+import { type FaultOptions, faultTypes, toKebabCase } from '@kubelab/chaos';
 import type { Command } from 'commander';
 import type { ActionHost } from '../actions/action-host.js';
 import { ignoredFlags, parseFaultArguments } from '../features/faults/chaos-arguments.js';
@@ -54,7 +54,7 @@ export const addChaosCommand: AddCommand<ActionHost> = (program, host, getDataDi
 };
 
 function addInjectCommand(command: Command, host: ActionHost, getDataDirectory: () => string): void {
-  const kinds = faultTypes.map((type) => type.command.commandName ?? hyphenated(type.kind));
+  const kinds = faultTypes.map((type) => type.command.commandName ?? toKebabCase(type.kind));
   // Deduplicates, because all process faults share one set of arguments.
   const faultSyntaxes = [...new Set(faultTypes.map((type) => type.command))];
   const exampleLines = faultSyntaxes.flatMap((syntax) => syntax.examples ?? []).map((line) => `kubelab chaos inject ${line}`);

@@ -14,7 +14,7 @@ export const addDashboardCommand: AddCommand = (program, host, getDataDirectory)
       wholeNumber,
     )
     .action(async (options: DashboardOptions) => {
-      const { dashboard } = await import('../actions/access/dashboard.js');
-      await dashboard(host, getDataDirectory(), options);
+      const { printDashboardLink } = await import('../actions/access/dashboard.js');
+      await printDashboardLink(host, getDataDirectory(), options);
     });
 };

@@ -22,10 +22,10 @@ export const addEnvCommand: AddCommand = (program, host, getDataDirectory) => {
     )
     .action(async (tool: 'kubectl' | 'etcdctl' | 'prometheus') => {
       if (tool === 'prometheus') {
-        const { envPrometheus } = await import('../actions/access/env-prometheus.js');
-        return envPrometheus(host, getDataDirectory());
+        const { printPrometheusConfig } = await import('../actions/access/env-prometheus.js');
+        return printPrometheusConfig(host, getDataDirectory());
       }
-      const { env } = await import('../actions/access/env.js');
-      return env(host, getDataDirectory(), tool);
+      const { printEnv } = await import('../actions/access/env.js');
+      return printEnv(host, getDataDirectory(), tool);
     });
 };

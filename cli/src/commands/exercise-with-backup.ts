@@ -1,5 +1,5 @@
 import type { AddCommand } from '../flags/add-command.js';
-import { exerciseCommands } from './exercise.js';
+import { defineExerciseCommand } from './exercise.js';
 
 /**
  * Registers `kubelab exercise` for the Node.js CLI, with support for exercises whose setup takes a backup.
@@ -7,7 +7,7 @@ import { exerciseCommands } from './exercise.js';
  * backups.
  */
 export const addExerciseCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
-  const addCommand = exerciseCommands(async (file) => {
+  const addCommand = defineExerciseCommand(async (file) => {
     const { backup } = await import('../actions/backup/backup.js');
     await backup(host, getDataDirectory(), file, { volumes: false });
   });

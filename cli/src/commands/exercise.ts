@@ -13,7 +13,7 @@ are created with your permissions. To write your own, see docs/course/teachers.m
  * Returns the function that registers `kubelab exercise`. `backup` is used by exercises whose setup takes a
  * backup; the in-browser simulator omits it.
  */
-export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand {
+export function defineExerciseCommand(backup?: ExerciseCaller['backup']): AddCommand {
   return (program, host: ActionHost, getDataDirectory, withExitCode) => {
     const exercise = program
       .command('exercise')

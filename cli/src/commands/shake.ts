@@ -14,7 +14,7 @@ const jobsMax = 32;
  */
 const searchFlags = ['plan', 'steps', 'kinds', 'budget', 'jobs', 'no-shrink', 'junit', 'output'];
 
-export const addShakeCommand: AddCommand = (program, host, _data, withExitCode) => {
+export const addShakeCommand: AddCommand = (program, host, _getDataDirectory, withExitCode) => {
   const command = program
     .command('shake')
     .description(
@@ -111,13 +111,13 @@ function parsePlanKinds(text: string): PlanKind[] {
   });
 }
 
-function collectPlan(text: string, earlier: readonly Plan[] = []): Plan[] {
+function collectPlan(text: string, earlierPlans: readonly Plan[] = []): Plan[] {
   const plan = parsePlan(text);
   if (plan === undefined)
     throw new InvalidArgumentError(
       "expected a plan such as 'step 1: kill after create secrets/default/key'.",
     );
-  return [...earlier, plan];
+  return [...earlierPlans, plan];
 }
 
 function positiveDuration(text: string): number {

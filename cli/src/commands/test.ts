@@ -23,7 +23,7 @@ const scenarioFlags = [
 /** Flags that are valid both for a failover test and for `kubelab test -- COMMAND`. */
 const sharedFlags = ['manifests', 'keep', 'directory', 'port', 'kubernetesVersion'];
 
-export const addTestCommand: AddCommand = (program, host, _data, withExitCode) => {
+export const addTestCommand: AddCommand = (program, host, _getDataDirectory, withExitCode) => {
   const test = program
     .command('test')
     .description(
@@ -85,16 +85,16 @@ export const addTestCommand: AddCommand = (program, host, _data, withExitCode) =
     });
 };
 
-function requireCompatibleArguments(test: Command, hasScenario: boolean): void {
-  if (!hasScenario && test.args.length === 0) test.error("error: missing required argument 'command'");
-  const flag = test.getOptionValue('app') === undefined ? '--scenario' : '--app';
-  if (hasScenario && test.args.length > 0) throw new UsageError(`specify either ${flag} or a command`, 2);
+function requireCompatibleArguments(test: Command, isFailoverTest: boolean): void {
+  if (!isFailoverTest && test.args.length === 0) test.error("error: missing required argument 'command'");
+  const modeFlag = test.getOptionValue('app') === undefined ? '--scenario' : '--app';
+  if (isFailoverTest && test.args.length > 0) throw new UsageError(`specify either ${modeFlag} or a command`, 2);
   for (const option of test.options) {
     const name = option.attributeName();
-    const isApplicable = sharedFlags.includes(name) || scenarioFlags.includes(name) === hasScenario;
+    const isApplicable = sharedFlags.includes(name) || scenarioFlags.includes(name) === isFailoverTest;
     if (isApplicable || test.getOptionValueSource(name) !== 'cli') continue;
-    const reason = hasScenario
-      ? `does not apply to ${flag}; describe the cluster in the scenario file`
+    const reason = isFailoverTest
+      ? `does not apply to ${modeFlag}; describe the cluster in the scenario file`
       : 'needs --scenario or --app';
     throw new UsageError(`${option.long} ${reason}`, 2);
   }

@@ -130,9 +130,9 @@ async function runUp(host: CommandHost, dataDirectory: string, command: Command)
     import('../flags/config-option.js'),
   ]);
   const { config } = command.opts<UpFlags>();
-  const described = config === undefined ? undefined : await readConfigInto(host, command, config);
+  const parsedConfig = config === undefined ? undefined : await readConfigInto(host, command, config);
   const unavailable: string[] = [];
-  const options = { ...command.opts<UpFlags>(), described, startedMs, unavailable };
+  const options = { ...command.opts<UpFlags>(), parsedConfig, startedMs, unavailable };
   const cluster = await clusterOf(host, dataDirectory, options, (feature) => unavailable.push(feature));
   if (options.detach) await upDetached(host, cluster, options);
   else await (await up(host, cluster, options)).done;

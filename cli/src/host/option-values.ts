@@ -28,7 +28,7 @@ export function duration(text: string): number {
 }
 
 /** Collects the values of an option that may be given several times. */
-export const repeated = (text: string, earlier: readonly string[] = []): string[] => [...earlier, text];
+export const repeated = (text: string, previousValues: readonly string[] = []): string[] => [...previousValues, text];
 
 export function choice<T extends string>(allowedValues: readonly T[]): (text: string) => T {
   return (text) => {

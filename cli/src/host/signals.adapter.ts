@@ -94,9 +94,9 @@ function register(listeners: Set<Listener>, listener: Listener): () => void {
   };
 }
 
-function listen(how: 'on' | 'off'): void {
-  for (const signal of terminationSignals) process[how](signal, handleSignal);
-  process[how]('exit', runCleanUps);
+function listen(method: 'on' | 'off'): void {
+  for (const signal of terminationSignals) process[method](signal, handleSignal);
+  process[method]('exit', runCleanUps);
 }
 
 function handleSignal(signal: NodeJS.Signals): void {

@@ -5,14 +5,14 @@ import { renderCommandsPage } from './commands-page.js';
 
 /** Returns the text of docs/reference/commands.md, which is the same on every machine. */
 export function commandReference(): string {
-  return renderCommandsPage(createProgram(fixedHost(), unused).program);
+  return renderCommandsPage(createProgram(createStubHost(), unused).program);
 }
 
 /**
  * Returns a stub host with constant values, because help texts include some of them, such as the default data
  * directory.
  */
-function fixedHost(): CommandHost {
+function createStubHost(): CommandHost {
   return {
     world: createSimulation({ seed: 1 }).world('kubelab'),
     terminal: {

@@ -49,7 +49,7 @@ function section(help: Help, command: Command, parents: readonly string[], table
   return [
     `${'#'.repeat(path.length)} ${path.join(' ')}`,
     `${markdown(description.charAt(0).toUpperCase() + description.slice(1))}.`,
-    fenced([help.commandUsage(command), notes].join('\n\n').trimEnd()),
+    codeBlock([help.commandUsage(command), notes].join('\n\n').trimEnd()),
     ...table(['argument', 'meaning'], argumentRows),
     ...flagBlocks(path.join(' '), flagRows(help, command), tables),
     ...subcommands(help, command).flatMap((subcommand) => section(help, subcommand, path, tables)),
@@ -60,11 +60,11 @@ function section(help: Help, command: Command, parents: readonly string[], table
 function flagBlocks(command: string, rows: readonly string[][], tables: FlagTables): string[] {
   const references: string[] = [];
   let remaining = rows;
-  for (const [earlier, described] of tables) {
-    const shared = remaining.filter((row) => described.some((other) => other.join() === row.join()));
+  for (const [earlierCommand, earlierRows] of tables) {
+    const shared = remaining.filter((row) => earlierRows.some((other) => other.join() === row.join()));
     if (shared.length < sharedFlagsMin) continue;
     remaining = remaining.filter((row) => !shared.includes(row));
-    const link = `[\`${earlier}\`](#${earlier.replaceAll(' ', '-')})`;
+    const link = `[\`${earlierCommand}\`](#${earlierCommand.replaceAll(' ', '-')})`;
     references.push(`These flags work as for ${link}: ${shared.map(([flag]) => flag).join(', ')}.`);
   }
   tables.set(command, remaining);
@@ -105,7 +105,7 @@ function table(headings: readonly string[], rows: readonly (readonly string[])[]
   return [[headings, headings.map(() => '---'), ...rows].map(formatRow).join('\n')];
 }
 
-function fenced(text: string): string {
+function codeBlock(text: string): string {
   return `\`\`\`\n${text}\n\`\`\``;
 }
 

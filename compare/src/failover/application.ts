@@ -133,7 +133,7 @@ export class Application {
     await this.untilReady(pods);
   }
 
-  async delete(pod: Pod): Promise<void> {
+  async deletePod(pod: Pod): Promise<void> {
     await this.#api.must('DELETE', `${this.#podsPath}/${pod.metadata.name}`);
     await this.untilReady([pod]);
   }

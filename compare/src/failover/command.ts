@@ -30,7 +30,7 @@ const otherApplications = [
   'budget-blocks-drain',
 ];
 
-const help = `Runs the same applications, client and faults on Kubernetes and on a strict kubelab. Needs root.
+const helpText = `Runs the same applications, client and faults on Kubernetes and on a strict kubelab. Needs root.
 
 Usage: npm run compare -- failover [flags] [APPLICATION...]
 
@@ -72,7 +72,7 @@ function select<T extends string>(knownNames: readonly T[], requestedNames: read
 export async function compareFailover(args: string[], print: (...lines: string[]) => void): Promise<number> {
   const { values, positionals } = parseArgs({ args, allowPositionals: true, options });
   if (values.help) {
-    print(help);
+    print(helpText);
     return 0;
   }
   const { side: requestedSides = ['kubernetes', 'kubernetes', 'kubernetes', 'kubelab'], 'proxy-mode': mode } = values;
@@ -82,14 +82,14 @@ export async function compareFailover(args: string[], print: (...lines: string[]
       ? select([...defaultApplications, ...otherApplications], positionals)
       : defaultApplications;
   const faults = select(faultNames, values.only);
-  const folder = resolve(process.env.INIT_CWD ?? '', values.out);
-  const programs = sides.includes('kubernetes') ? await findPrograms() : '';
-  mkdirSync(folder, { recursive: true });
+  const runsFolder = resolve(process.env.INIT_CWD ?? '', values.out);
+  const programs = sides.includes('kubernetes') ? await findBinaryFolder() : '';
+  mkdirSync(runsFolder, { recursive: true });
   // Set in the child process that is spawned below. The child records one run in its empty network namespace.
   const { KUBELAB_COMPARE_SIDE } = process.env;
   if (KUBELAB_COMPARE_SIDE !== undefined && Object.keys(networkInterfaces()).length === 0) {
     const name = oneOf(sideNames, KUBELAB_COMPARE_SIDE);
-    const runFile = join(folder, `${name}-${Date.now()}.json`);
+    const runFile = join(runsFolder, `${name}-${Date.now()}.json`);
     const side: Side = await (name === 'kubernetes' ? startKubernetes(programs) : startKubelab(mode));
     process.once('SIGINT', () => side.stop().then(() => process.exit(130)));
     try {
@@ -107,18 +107,18 @@ export async function compareFailover(args: string[], print: (...lines: string[]
     const env = { ...process.env, KUBELAB_COMPARE_SIDE: side };
     if (spawnSync('unshare', ['--net', ...process.argv], { stdio: 'inherit', env }).status !== 0) return 2;
   }
-  const { lines, differs } = compareRuns(savedRuns(folder));
+  const { lines, differs } = compareRuns(savedRuns(runsFolder));
   print(...lines);
   return differs ? 1 : 0;
 }
 
-async function findPrograms(): Promise<string> {
+async function findBinaryFolder(): Promise<string> {
   const missing = missingForRealCluster();
   if (missing.length > 0) throw new Error(`Kubernetes' nodes need: ${missing.join(', ')}`);
   return dirname(await kubernetesProgram('kube-apiserver'));
 }
 
-function savedRuns(folder: string): Run[] {
-  const files = readdirSync(folder).filter((file) => /^kube\w+-\d+\.json$/.test(file));
-  return files.map((file) => JSON.parse(readFileSync(join(folder, file), 'utf8')));
+function savedRuns(runsFolder: string): Run[] {
+  const files = readdirSync(runsFolder).filter((file) => /^kube\w+-\d+\.json$/.test(file));
+  return files.map((file) => JSON.parse(readFileSync(join(runsFolder, file), 'utf8')));
 }

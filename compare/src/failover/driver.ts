@@ -3,7 +3,7 @@ import { Connection } from '@kubelab/e2e/connection';
 import { sleep } from '@kubelab/e2e/run';
 import { Application, isReady, restartsOf } from './application.js';
 import { type FaultName, faultKinds, type Row, type Run, type Side } from './contract.js';
-import { faults, patchNode, type TestBed } from './faults.js';
+import { faultInjectors, patchNode, type TestBed } from './faults.js';
 
 /** How long to check that the replicas stay stable after they have recovered from a fault. */
 const observationMs = { planned: 10_000, failure: 15_000 };
@@ -35,7 +35,7 @@ export async function* runFaults(
 
 async function measure(testBed: TestBed, fault: FaultName): Promise<Row[]> {
   const { applications } = testBed;
-  const rounds = await faults[fault](testBed);
+  const rounds = await faultInjectors[fault](testBed);
   await Promise.all(applications.map((application) => application.untilReady()));
   const readyMs = Date.now();
   const statesBefore = await Promise.all(applications.map(replicaStates));

@@ -24,7 +24,7 @@ export interface TestBed {
   readonly applications: readonly Application[];
 }
 
-export const faults: Readonly<Record<FaultName, (testBed: TestBed) => Promise<Round[][]>>> = {
+export const faultInjectors: Readonly<Record<FaultName, (testBed: TestBed) => Promise<Round[][]>>> = {
   'rolling-restart': (testBed) =>
     staggered(
       testBed,
@@ -32,7 +32,7 @@ export const faults: Readonly<Record<FaultName, (testBed: TestBed) => Promise<Ro
       staggerMs.rollout,
     ),
   'pod-deletion': (testBed) =>
-    staggered(testBed, async (application, pod) => [await timed(application.delete(pod))]),
+    staggered(testBed, async (application, pod) => [await timed(application.deletePod(pod))]),
   crash: (testBed) =>
     staggered(testBed, async (application, pod) => {
       const fromMs = await testBed.side.crash(pod);
@@ -46,7 +46,7 @@ export const faults: Readonly<Record<FaultName, (testBed: TestBed) => Promise<Ro
       return [{ fromMs, toMs: Date.now() }];
     }),
   freeze: (testBed) =>
-    staggered(testBed, async (_, pod) => [await hold(await testBed.side.freeze(pod), durationsMs.freeze)]),
+    staggered(testBed, async (_, pod) => [await healAfter(await testBed.side.freeze(pod), durationsMs.freeze)]),
   isolation: (testBed) => failNode(testBed, testBed.side.isolate),
   'power-off': (testBed) => failNode(testBed, testBed.side.powerOff),
   drain: async (testBed) => {
@@ -56,7 +56,7 @@ export const faults: Readonly<Record<FaultName, (testBed: TestBed) => Promise<Ro
     return rounds;
   },
   'api-outage': async ({ side, api, applications }) => {
-    const round = await hold(await side.stopApi(), durationsMs.api);
+    const round = await healAfter(await side.stopApi(), durationsMs.api);
     await until('the API responds', () => api.must('GET', '/api/v1/nodes'), polling);
     return applications.map(() => [round]);
   },
@@ -85,7 +85,7 @@ async function timed(operation: Promise<void>): Promise<Round> {
   return { fromMs, toMs: Date.now() };
 }
 
-async function hold({ fromMs, heal }: ActiveFault, durationMs: number): Promise<Round> {
+async function healAfter({ fromMs, heal }: ActiveFault, durationMs: number): Promise<Round> {
   await sleep(fromMs + durationMs - Date.now());
   const toMs = Date.now();
   await heal();
@@ -96,13 +96,13 @@ async function failNode(
   { side, api, applications }: TestBed,
   inject: () => Promise<ActiveFault>,
 ): Promise<Round[][]> {
-  const detection = async () =>
+  const timeIfNotReady = async () =>
     !isReady((await api.must('GET', `/api/v1/nodes/${side.victimNode}`)) as Node) && Date.now();
   // Throws if the fault would miss an application.
   await Promise.all(applications.map((application) => application.victims()));
   const [round, detectedMs] = await Promise.all([
-    hold(await inject(), durationsMs.node),
-    until('the node is NotReady', detection, { timeoutMs: durationsMs.node, everyMs: 500 }),
+    healAfter(await inject(), durationsMs.node),
+    until('the node is NotReady', timeIfNotReady, { timeoutMs: durationsMs.node, everyMs: 500 }),
   ]);
   return applications.map(() => [{ ...round, detectedMs }]);
 }

@@ -50,7 +50,7 @@ function resultOf({ side, logs }: Run, row: Row): Result {
   return { ...row, side, verdict: passes ? 'passed' : 'failed', errors: failed, recovery };
 }
 
-function differencesOf(reference: readonly Result[], kubelabResults: readonly Result[]): string[] {
+function findDifferences(reference: readonly Result[], kubelabResults: readonly Result[]): string[] {
   const isInRange = (result: Result, metric: 'errors' | 'recovery') => {
     const values = reference.map((referenceResult) => referenceResult[metric]);
     const [least, most] = [Math.min(...values), Math.max(...values)];
@@ -94,7 +94,7 @@ export function compareRuns(runs: readonly Run[]): { lines: string[]; differs: b
       resultsOf(side).filter((result) => keyOf(result) === key),
     );
     const differences =
-      reference.length > 0 && kubelabResults.length > 0 ? differencesOf(reference, kubelabResults) : undefined;
+      reference.length > 0 && kubelabResults.length > 0 ? findDifferences(reference, kubelabResults) : undefined;
     const cells = [reference, kubelabResults].flatMap((side) => [
       formatVerdict(side),
       range(side, 'errors'),

@@ -16,7 +16,7 @@ import { Api } from './api.js';
 const auditPolicyFile = fileURLToPath(new URL('../../../audit-policy.yaml', import.meta.url));
 
 /** Features of the newest version that kubelab supports, which need a feature gate in Kubernetes 1.34. */
-const gates: readonly FeatureName[] = [
+const featureGates: readonly FeatureName[] = [
   'ClusterTrustBundle',
   'ClusterTrustBundleProjection',
   'ContainerRestartRules',
@@ -37,7 +37,7 @@ const gates: readonly FeatureName[] = [
   'StorageCapacityScoring',
   'StrictIPCIDRValidation',
 ];
-const gateFlag = `--feature-gates=${gates.map((name) => `${name}=true`).join(',')}`;
+const gateFlag = `--feature-gates=${featureGates.map((name) => `${name}=true`).join(',')}`;
 const gatedGroups = [
   'certificates.k8s.io/v1alpha1',
   'certificates.k8s.io/v1beta1',

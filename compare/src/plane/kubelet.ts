@@ -5,7 +5,7 @@ import { patchTypes } from '@kubelab/e2e/connection';
 import { type Kubelet, podStates } from '../contract.js';
 import type { Api } from './api.js';
 import type { Mirror } from './mirror.js';
-import { defaultNode, nodeConditions, type PodReport, podStatus } from './statuses.js';
+import { buildDefaultNode, nodeConditions, type PodReport, podStatus } from './statuses.js';
 
 /**
  * Like a real kubelet, the fake kubelet reacts more slowly than the controllers. The delay keeps the order of
@@ -32,7 +32,7 @@ export class ScriptedKubelet {
   readonly #api: Api;
   readonly #mirror: Mirror;
   readonly #liveNodes = new Set<string>();
-  readonly #holdingNamespaces = new Set<string>();
+  readonly #namespacesHoldingTermination = new Set<string>();
   /** The last task for each pod's path. Tasks for one pod run one after the other. */
   readonly #tasks = new Map<string, Promise<void>>();
   readonly #timer: NodeJS.Timeout;
@@ -68,15 +68,15 @@ export class ScriptedKubelet {
       setPod: (name, state, details) =>
         this.#enqueueForPod({ namespace, name }, (pod) => this.#reportPodStatus(pod, { state, ...details })),
       holdTermination: async (hold) => {
-        if (hold) this.#holdingNamespaces.add(namespace);
-        else this.#holdingNamespaces.delete(namespace);
+        if (hold) this.#namespacesHoldingTermination.add(namespace);
+        else this.#namespacesHoldingTermination.delete(namespace);
         this.#syncAllPods();
       },
     };
   }
 
   async #addNode(name: string, patch: object): Promise<void> {
-    const body = mergePatch(defaultNode(name), patch);
+    const body = mergePatch(buildDefaultNode(name), patch);
     await this.#api.must({ method: 'POST', path: '/api/v1/nodes', headers, body });
     await this.#activateNode(name);
     const isSchedulable = async () => {
@@ -137,7 +137,7 @@ export class ScriptedKubelet {
     if (!this.#liveNodes.has(pod.spec?.nodeName ?? '')) return false;
     if (deletionTimestamp === undefined)
       return pod.status?.startTime === undefined && pod.status?.phase === 'Pending';
-    return !this.#holdingNamespaces.has(namespace) && (deletionGracePeriodSeconds !== 0 || !isFinished(pod));
+    return !this.#namespacesHoldingTermination.has(namespace) && (deletionGracePeriodSeconds !== 0 || !isFinished(pod));
   }
 
   #enqueueForPod(metadata: Pod['metadata'], task: (pod: Pod) => Promise<void>): Promise<void> {

@@ -66,10 +66,10 @@ export class Mirror {
     if (list === undefined) return forgetResource();
     const { apiVersion, kind } = resource;
     for (const item of list.items) this.#applyEvent(objects, 'ADDED', { ...item, apiVersion, kind });
-    this.#follow(objects, path, list.metadata.resourceVersion).then(forgetResource, forgetResource);
+    this.#watch(objects, path, list.metadata.resourceVersion).then(forgetResource, forgetResource);
   }
 
-  async #follow(objects: Map<string, KubeObject>, path: string, resourceVersion?: string): Promise<void> {
+  async #watch(objects: Map<string, KubeObject>, path: string, resourceVersion?: string): Promise<void> {
     const input = await this.#api.connection.watch(path, { resourceVersion, timeoutSeconds: 86_400 });
     for await (const line of createInterface({ input })) {
       const { type, object }: { type: string; object: KubeObject } = JSON.parse(line);

@@ -36,7 +36,7 @@ export function nodeConditions(isReady: boolean): object[] {
   }));
 }
 
-export function defaultNode(name: string): object {
+export function buildDefaultNode(name: string): object {
   const capacity = { cpu: '4', memory: '8Gi', 'ephemeral-storage': '100Gi', pods: '110' };
   return {
     apiVersion: 'v1',
@@ -59,8 +59,8 @@ export function defaultNode(name: string): object {
 export function podStatus(pod: Pod, report: PodReport, podIP: string): object {
   const now = timestamp(Date.now());
   const isReady = report.state === 'ready';
-  const buildCondition = (type: string, holds: boolean) => {
-    const status = holds ? 'True' : 'False';
+  const buildCondition = (type: string, isTrue: boolean) => {
+    const status = isTrue ? 'True' : 'False';
     const same = pod.status?.conditions?.find((old) => old.type === type && old.status === status);
     return { type, status, lastTransitionTime: same?.lastTransitionTime ?? now };
   };

@@ -1,5 +1,5 @@
 import { things } from '../scenarios/api/custom.js';
-import { freeFormSchema, define, joinSteps, thing, version } from '../scenarios/registry/parts.js';
+import { freeFormSchema, createCrd, joinSteps, thing, version } from '../scenarios/registry/parts.js';
 import type { RandomChoice } from './pick.js';
 
 /*
@@ -29,7 +29,7 @@ export function patchScript(pick: RandomChoice): string {
       ? `JSON ${things}/a?dryRun=All ${JSON.stringify(repeat(pick(1, 1, 2), operation))}`
       : `MERGE ${things}/a?dryRun=All ${JSON.stringify({ spec: { d: { [pick('a', 'b', 'list', 'map')]: pick(null, pickValue(), pickValue()) } } })}`;
   return `
-    ${define(version('v1', `d: {${freeFormSchema}}`))}
+    ${createCrd(version('v1', `d: {${freeFormSchema}}`))}
     POST ${things} {${thing('a')}, spec: {d: {a: 1, list: [1, 2, {a: 1}], map: {a: 1, a/b: 2, '~': a, b: null}}}}
     MERGE ${things}/a {metadata: {managedFields: [{}]}}
     ${joinSteps(repeat(inputCount, patch))}`;

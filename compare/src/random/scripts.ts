@@ -5,7 +5,7 @@ import { things } from '../scenarios/api/custom.js';
 import { idleSpec } from '../scenarios/api/script.js';
 import {
   crdPath,
-  define,
+  createCrd,
   deleteCrd,
   joinSteps,
   patchCrd,
@@ -71,7 +71,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
   return {
     respond: renameAddress,
     setupSteps: joinSteps([
-      define(
+      createCrd(
         `${version('v2', schemaFields('host'))}, ${version('v1', schemaFields('address'))}`,
         pick(webhookConversion, webhookConversion, ''),
       ),
@@ -98,7 +98,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
     patchType: 'JSONPatch',
     patch: btoa(JSON.stringify([operation])),
   });
-  const hook = (type: string, name: string) =>
+  const makeWebhook = (type: string, name: string) =>
     `{name: ${name}.example.com, clientConfig: $CLIENT, sideEffects: None, admissionReviewVersions: [v1], timeoutSeconds: 30,
       failurePolicy: ${pick('Fail', 'Ignore')}, namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NS}},
       rules: [{apiGroups: [''], apiVersions: [v1], resources: [secrets], operations: [${pick("'*'", "'*'", 'CREATE', 'UPDATE')}]}],
@@ -113,7 +113,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
     );
     const path = `/apis/admissionregistration.k8s.io/v1/${type.toLowerCase()}webhookconfigurations/${name}`;
     const hooks = (type === 'Mutating' ? pick(['a'], ['a', 'b']) : ['c']).map((hookName) =>
-      hook(type, hookName),
+      makeWebhook(type, hookName),
     );
     const object = `{${header('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, name)}, webhooks: [${hooks}]}`;
     return pick(true, true, true, false) ? `APPLY ${path}?fieldManager=a quiet ${object}` : `DELETE ${path}`;

@@ -19,17 +19,17 @@ export interface Difference {
   readonly actual: unknown;
 }
 
-export function differences(expected: unknown, actual: unknown, path: readonly string[] = []): Difference[] {
+export function findDifferences(expected: unknown, actual: unknown, path: readonly string[] = []): Difference[] {
   if (deepEqual(expected, actual)) return [];
   if (isObject(expected) && isObject(actual)) {
     const fieldNames = new Set([...Object.keys(expected), ...Object.keys(actual)]);
     return [...fieldNames].flatMap((name) =>
-      differences(getField(expected, name), getField(actual, name), [...path, name]),
+      findDifferences(getField(expected, name), getField(actual, name), [...path, name]),
     );
   }
   if (!Array.isArray(expected) || !Array.isArray(actual)) return [{ path, expected, actual }];
   if (expected.length === actual.length)
-    return expected.flatMap((item, index) => differences(item, actual[index], [...path, String(index)]));
+    return expected.flatMap((item, index) => findDifferences(item, actual[index], [...path, String(index)]));
   return [
     {
       path: [...path, '(unmatched items)'],
@@ -52,7 +52,7 @@ function without(items: readonly unknown[], itemsToRemove: readonly unknown[]): 
  * Returns the first error or timeout in a transcript. A scenario that fails or times out on Kubernetes proves
  * nothing, even if kubelab does the same.
  */
-export function defectOf(transcript: Transcript): string | undefined {
+export function findFailure(transcript: Transcript): string | undefined {
   const defect = Object.entries(transcript).find(
     ([label, value]) => label === failureLabel || value === timedOut,
   );

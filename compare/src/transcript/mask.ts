@@ -1,4 +1,4 @@
-import { equalityText, isObject, type KubeObject, parseDocuments } from '@kubelab/api';
+import { canonicalKey, isObject, type KubeObject, parseDocuments } from '@kubelab/api';
 
 const dayMs = 86_400_000;
 /** The characters of generated names and of hashes. */
@@ -32,7 +32,7 @@ const unorderedLists = new Set(['managedFields', 'endpoints', 'subsets', 'addres
 
 export function sortedByContent<T>(values: readonly T[]): T[] {
   return values
-    .map((value) => ({ value, text: equalityText(value) }))
+    .map((value) => ({ value, text: canonicalKey(value) }))
     .sort((a, b) => Number(a.text > b.text) - Number(a.text < b.text))
     .map(({ value }) => value);
 }
@@ -41,7 +41,7 @@ export function sortedByContent<T>(values: readonly T[]): T[] {
 export class Mask {
   /** Hashes and generated suffixes, with their placeholders. */
   readonly #placeholders = new Map<string, string>();
-  readonly #hashesByOwner = new Map<string, number>();
+  readonly #hashCountByOwner = new Map<string, number>();
 
   /**
    * Registers an object's generated name suffix or template hash. Call this in creation order, because the
@@ -59,8 +59,8 @@ export class Mask {
       labels['controller-revision-hash'];
     if (hash !== lastWord || this.#placeholders.has(hash)) return;
     const owner = `${kind}/${ownerReferences?.[0]?.name}`;
-    const hashNumber = (this.#hashesByOwner.get(owner) ?? 0) + 1;
-    this.#hashesByOwner.set(owner, hashNumber);
+    const hashNumber = (this.#hashCountByOwner.get(owner) ?? 0) + 1;
+    this.#hashCountByOwner.set(owner, hashNumber);
     this.#placeholders.set(hash, `<hash ${hashNumber}>`);
   }
 
@@ -129,7 +129,7 @@ function withoutAges(text: string): string {
   return lines.join('\n').replace(agePattern, '<age>');
 }
 
-const eventRow = / {2}(Normal|Warning) {2}/;
+const eventRowPattern = / {2}(Normal|Warning) {2}/;
 /** kubectl prints the resources of a LimitRange in the order of a Go map. */
 const limitRow = /^ ?(Container|Pod|PersistentVolumeClaim)( {2}\S+){6}$/;
 
@@ -138,7 +138,7 @@ function withRandomRowsSorted(lines: readonly string[]): string[] {
   const result: string[] = [];
   const unorderedRows: string[] = [];
   for (const line of lines) {
-    if (hasRandomName(line) || eventRow.test(line) || limitRow.test(line)) unorderedRows.push(line);
+    if (hasRandomName(line) || eventRowPattern.test(line) || limitRow.test(line)) unorderedRows.push(line);
     else result.push(...unorderedRows.splice(0).sort(), line);
   }
   return [...result, ...unorderedRows.sort()];

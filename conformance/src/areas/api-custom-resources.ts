@@ -3,7 +3,7 @@
 
 import { listOf, propertiesOf } from '@kubelab/world/helpers';
 import { checkFactoryFor, type Behaviour } from '../contract.js';
-import { anySchema, crdManifest, define, groupOf, objectSchema, untilEstablished } from '../custom.js';
+import { anySchema, crdManifest, installCrd, groupOf, objectSchema, untilEstablished } from '../custom.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
 import type { ApiObject } from '../thing.js';
@@ -21,7 +21,7 @@ function setSchema(lab: Lab, openAPIV3Schema: object): Promise<ApiObject> {
 
 export const customResourceChecks: readonly Behaviour[] = [
   check('a watch reports changes to custom resources', async (lab) => {
-    await define(lab, [{ name: 'v1' }]);
+    await installCrd(lab, [{ name: 'v1' }]);
     const watch = await lab.watch('labs');
     await lab.create('labs', { metadata: { name: 'one' } });
     await lab.patch('labs', 'one', { spec: { size: 1 } });
@@ -30,12 +30,12 @@ export const customResourceChecks: readonly Behaviour[] = [
     expect(watch.summary, ['ADDED one', 'MODIFIED one', 'DELETED one']);
   }),
   check('a definition is established and deleted', async (lab) => {
-    const { name } = (await define(lab, [{ name: 'v1' }])).metadata;
+    const { name } = (await installCrd(lab, [{ name: 'v1' }])).metadata;
     await lab.remove(crds, name);
-    await lab.gone(crds, name);
+    await lab.untilGone(crds, name);
   }),
   check('a definition takes conditions at /status', async (lab) => {
-    const { name } = (await define(lab, [{ name: 'v1' }])).metadata;
+    const { name } = (await installCrd(lab, [{ name: 'v1' }])).metadata;
     const subresource = { sub: 'status' };
     const withCondition = { status: { conditions: including({ type: testCondition.type }) } };
     const put = (current: ApiObject) => {
@@ -70,7 +70,7 @@ export const customResourceChecks: readonly Behaviour[] = [
   check('defaults of a schema show in old objects and are stored in new ones', async (lab) => {
     const schema = (fields: object) => objectSchema({ ...fields, b: { type: 'string' } });
     const withDefault = schema({ a: { type: 'string', default: 'A' } });
-    await define(lab, [{ name: 'v1', schema: schema({ a: { type: 'string' } }) }]);
+    await installCrd(lab, [{ name: 'v1', schema: schema({ a: { type: 'string' } }) }]);
     await lab.create('labs', { metadata: { name: 'old' } });
     await setSchema(lab, withDefault);
     await lab.until('labs', 'old', { a: 'A' });
@@ -81,7 +81,7 @@ export const customResourceChecks: readonly Behaviour[] = [
   }),
   check('custom resources are selected by their fields', async (lab) => {
     const schema = objectSchema({ color: { type: 'string' } });
-    await define(lab, [{ name: 'v1', schema, selectableFields: [{ jsonPath: '.color' }] }]);
+    await installCrd(lab, [{ name: 'v1', schema, selectableFields: [{ jsonPath: '.color' }] }]);
     const fieldSelector = 'color=red';
     const watch = await lab.watch('labs', { fieldSelector });
     await lab.create('labs', { metadata: { name: 'one' }, color: 'red' });
@@ -118,22 +118,22 @@ function buildDeploymentJson(metadata: object, spec: string): string {
 
 export const strictness: readonly Behaviour[] = [
   check('strict apply takes any field without a schema', async (lab) => {
-    await define(lab, [{ name: 'v1' }]);
+    await installCrd(lab, [{ name: 'v1' }]);
     expect(await applyStrictly(lab, 'one', { spec: { any: 'thing' } }), { spec: { any: 'thing' } });
   }),
   check('strict apply takes what the schema has', async (lab) => {
-    await define(lab, [{ name: 'v1', schema: objectSchema({ size: { type: 'integer' } }) }]);
+    await installCrd(lab, [{ name: 'v1', schema: objectSchema({ size: { type: 'integer' } }) }]);
     expect(await applyStrictly(lab, 'one', { size: 1 }), { size: 1 });
   }),
   check('strict apply refuses an unknown field', async (lab) => {
-    await define(lab, [{ name: 'v1', schema: objectSchema({ size: { type: 'integer' } }) }]);
+    await installCrd(lab, [{ name: 'v1', schema: objectSchema({ size: { type: 'integer' } }) }]);
     const request = applyStrictly(lab, 'one', { size: 1, unknownField: 'a' });
     // Kubernetes returns 500 without a reason.
     const isRefusal = (code: unknown) => code === 400 || code === 500;
     await lab.expectRejected(isRefusal, /\.unknownField: field not declared in schema/, request);
   }),
   check('strict apply refuses a key that is there twice', async (lab) => {
-    await define(lab, [{ name: 'v1' }]);
+    await installCrd(lab, [{ name: 'v1' }]);
     const header = `apiVersion: ${groupOf(lab)}/v1\nkind: Lab\nmetadata:\n  name: one\n`;
     const request = applyStrictly(lab, 'one', `${header}spec:\n  foo: a\n  foo: b\n`);
     await lab.expectRejected(400, /line \d+: key "foo" already set in map/, request);
@@ -148,8 +148,8 @@ export const strictness: readonly Behaviour[] = [
     expect(message, /duplicate field "spec\.replicas"/);
   }),
   check('strict apply refuses unknown metadata, also of an embedded object', async (lab) => {
-    const embedded = { ...anySchema, 'x-kubernetes-embedded-resource': true };
-    await define(lab, [{ name: 'v1', schema: objectSchema({ template: embedded }) }]);
+    const embeddedSchema = { ...anySchema, 'x-kubernetes-embedded-resource': true };
+    await installCrd(lab, [{ name: 'v1', schema: objectSchema({ template: embeddedSchema }) }]);
     const template = (metadata: object) => ({ template: { apiVersion: 'v1', kind: 'Any', metadata } });
     await applyStrictly(lab, 'one', template({ name: 'inner' }));
     const expectRejected = async (body: object) => {

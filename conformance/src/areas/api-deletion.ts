@@ -56,12 +56,12 @@ async function checkNamespaceEmptied(lab: Lab, plural: string, fields: object): 
   await lab.create('namespaces', { metadata: { name } });
   await lab.create(plural, { metadata: { name: 'one' }, ...fields }, options);
   await lab.remove('namespaces', name);
-  await lab.gone('namespaces', name, 60_000);
+  await lab.untilGone('namespaces', name, 60_000);
   await lab.create('namespaces', { metadata: { name } });
   expect((await lab.list(plural, {}, options)).items, []);
 }
 
-export const garbage: readonly Behaviour[] = [
+export const garbageCollectionChecks: readonly Behaviour[] = [
   check('a Deployment deleted in the background takes all along', async (lab) => {
     await createDeployment(lab);
     await lab.remove('deployments', 'web', { propagationPolicy: 'Background' });
@@ -83,7 +83,7 @@ export const garbage: readonly Behaviour[] = [
     const awaitingDependents = { metadata: { deletionTimestamp: /./, finalizers: ['foregroundDeletion'] } };
     expect(await lab.read('replicationcontrollers', 'web'), awaitingDependents);
     await lab.patch('pods', name, { metadata: { finalizers: null } });
-    await lab.gone('replicationcontrollers', 'web');
+    await lab.untilGone('replicationcontrollers', 'web');
   }),
   check('pods that own each other in a ring go together', async (lab) => {
     const pods = [await createPod(lab, 'a'), await createPod(lab, 'b'), await createPod(lab, 'c')];
@@ -101,7 +101,7 @@ export const garbage: readonly Behaviour[] = [
     const blocking = { blockOwnerDeletion: true };
     await createPod(lab, 'shared', [ownerReference(deletedOwner, blocking), ownerReference(remainingOwner)]);
     await lab.remove('replicationcontrollers', 'goes', { propagationPolicy: 'Foreground' });
-    await lab.gone('replicationcontrollers', 'goes');
+    await lab.untilGone('replicationcontrollers', 'goes');
     expect(await lab.read('pods', 'shared'), {
       metadata: { deletionTimestamp: absent, ownerReferences: [{ uid: remainingOwner.metadata.uid }] },
     });
@@ -109,7 +109,7 @@ export const garbage: readonly Behaviour[] = [
   check('a Deployment that orphans leaves its ReplicaSet and pods', async (lab) => {
     await createDeployment(lab);
     await lab.remove('deployments', 'web', { propagationPolicy: 'Orphan' });
-    await lab.gone('deployments', 'web');
+    await lab.untilGone('deployments', 'web');
     await lab.untilList('replicasets', appSelector, [{ metadata: { ownerReferences: absent } }]);
     await lab.sleep(500);
     expect((await lab.list('pods')).items, [{}, {}]);
@@ -117,7 +117,7 @@ export const garbage: readonly Behaviour[] = [
   check('a ReplicationController that orphans leaves its pods', async (lab) => {
     await createController(lab);
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Orphan' });
-    await lab.gone('replicationcontrollers', 'web');
+    await lab.untilGone('replicationcontrollers', 'web');
     const orphan = { metadata: { ownerReferences: absent } };
     await lab.untilList('pods', appSelector, [orphan, orphan]);
   }),

@@ -2,7 +2,7 @@
 // separate namespace.
 
 import { checkFactoryFor, type Behaviour } from '../contract.js';
-import { define, groupOf } from '../custom.js';
+import { installCrd, groupOf } from '../custom.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { resourceOf } from '../resources.js';
@@ -35,7 +35,7 @@ function hasResource(group: string | undefined, version: string, resource: strin
 }
 
 async function checkCrdIsDiscovered(lab: Lab, accept: string): Promise<void> {
-  await define(lab, [{ name: 'v1' }]);
+  await installCrd(lab, [{ name: 'v1' }]);
   await lab.wait(async () => {
     const list = await discover(lab, '/apis', accept);
     return hasResource(groupOf(lab), 'v1', 'labs')(list) ? undefined : 'labs are not listed';
@@ -56,7 +56,7 @@ async function listPages(lab: Lab, plural: string, limit: number): Promise<Thing
   return pages;
 }
 
-export const discovery: readonly Behaviour[] = [
+export const discoveryChecks: readonly Behaviour[] = [
   check('webhook configurations are in discovery', async (lab) => {
     const names = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations'];
     expect(await listGroups(lab), including({ name: 'admissionregistration.k8s.io' }));

@@ -2,7 +2,7 @@
 // custom resource.
 
 import { checkFactoryFor, type Behaviour } from '../contract.js';
-import { anySchema, define, groupOf, objectSchema } from '../custom.js';
+import { anySchema, installCrd, groupOf, objectSchema } from '../custom.js';
 import { kubectl, kubectlOutput } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { expect, formatValue } from '../match.js';
@@ -12,19 +12,19 @@ const withKubectl = { needs: ['kubectl'] as const };
 
 /**
  * Waits until /openapi/v2 has the expected definitions (such as `v1.Lab`) for the check's API group, and none
- * of `gone`.
+ * of `removedNames`.
  */
 async function untilPublished(
   lab: Lab,
   expectedNames: readonly string[],
-  gone: readonly string[] = [],
+  removedNames: readonly string[] = [],
 ): Promise<void> {
   const definitionKeyOf = (name: string) => `"com.example.${lab.id}.${name}"`;
   await lab.wait(async () => {
     const { text } = await lab.call('GET', '/openapi/v2');
     const missing = expectedNames.find((name) => !text.includes(`${definitionKeyOf(name)}:`));
     if (missing !== undefined) return `${missing} is missing`;
-    const staleName = gone.find((name) => text.includes(`${definitionKeyOf(name)}:`));
+    const staleName = removedNames.find((name) => text.includes(`${definitionKeyOf(name)}:`));
     return staleName === undefined ? undefined : `${staleName} is still there`;
   }, '/openapi/v2');
 }
@@ -45,7 +45,7 @@ async function expectRefused(lab: Lab, fields: object, messagePattern: RegExp): 
   if (code === 0 || !messagePattern.test(stderr)) throw new Error(`kubectl takes ${formatValue(fields)}: ${stderr}`);
 }
 
-const explainLimitMs = 6_000;
+const explainTimeoutMs = 6_000;
 
 async function untilExplained(lab: Lab, path: string, patterns: readonly RegExp[]): Promise<void> {
   await lab.wait(
@@ -55,20 +55,20 @@ async function untilExplained(lab: Lab, path: string, patterns: readonly RegExp[
       return missing === undefined ? undefined : `no ${missing} in: ${stdout}${stderr}`;
     },
     `kubectl explain ${path}`,
-    explainLimitMs,
+    explainTimeoutMs,
   );
 }
 
 export const openapi: readonly Behaviour[] = [
   check('OpenAPI loses a version that is no longer served', async (lab) => {
-    const crd = await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
+    const crd = await installCrd(lab, [{ name: 'v1' }, { name: 'v2' }]);
     await untilPublished(lab, ['v1.Lab', 'v2.Lab']);
     const patch = [{ op: 'replace', path: '/spec/versions/1/served', value: false }];
     await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
     await untilPublished(lab, ['v1.Lab'], ['v2.Lab']);
   }),
   check('OpenAPI follows the new name of a version', async (lab) => {
-    const crd = await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
+    const crd = await installCrd(lab, [{ name: 'v1' }, { name: 'v2' }]);
     await untilPublished(lab, ['v1.Lab', 'v2.Lab']);
     const patch = [{ op: 'replace', path: '/spec/versions/1/name', value: 'v3' }];
     await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
@@ -77,7 +77,7 @@ export const openapi: readonly Behaviour[] = [
   check(
     'kubectl takes any field where the root preserves them',
     async (lab) => {
-      await define(lab, [{ name: 'v1', schema: { ...anySchema, properties: { spec: { type: 'object' } } } }]);
+      await installCrd(lab, [{ name: 'v1', schema: { ...anySchema, properties: { spec: { type: 'object' } } } }]);
       await expectAccepted(lab, { any: { thing: 1 } });
       await untilExplained(lab, `labs.${groupOf(lab)}`, [/KIND:\s+Lab/]);
     },
@@ -87,7 +87,7 @@ export const openapi: readonly Behaviour[] = [
     'kubectl takes any field of an object that preserves them',
     async (lab) => {
       const schema = objectSchema({ spec: { ...anySchema, description: 'Holds a recipe' } });
-      await define(lab, [{ name: 'v1', schema }]);
+      await installCrd(lab, [{ name: 'v1', schema }]);
       await expectAccepted(lab, { spec: { any: { thing: 1 } } });
       await untilExplained(lab, `labs.${groupOf(lab)}.spec`, [/Holds a recipe/]);
     },
@@ -102,7 +102,7 @@ export const openapi: readonly Behaviour[] = [
       };
       const level = { type: 'string', enum: ['low', 'high'] };
       const spec = objectSchema({ bars: { ...bars, description: 'Bars of the lab' }, level });
-      await define(lab, [{ name: 'v1', schema: objectSchema({ spec }) }]);
+      await installCrd(lab, [{ name: 'v1', schema: objectSchema({ spec }) }]);
       await expectAccepted(lab, { spec: { bars: [{ name: 'a' }], level: 'low' } });
       await expectRefused(lab, { spec: { unknown: 1 } }, /unknown field "spec\.unknown"/);
       await expectRefused(lab, { spec: { bars: [{ age: '1' }] } }, /[Rr]equired|missing/);
@@ -117,14 +117,14 @@ export const openapi: readonly Behaviour[] = [
   check(
     'kubectl takes anything without a schema',
     async (lab) => {
-      await define(lab, [{ name: 'v1' }]);
+      await installCrd(lab, [{ name: 'v1' }]);
       await expectAccepted(lab, { any: 'thing' });
       await untilExplained(lab, `labs.${groupOf(lab)}`, [/DESCRIPTION:\s+<empty>/]);
     },
     withKubectl,
   ),
   check('OpenAPI has custom resources of two groups', async (lab) => {
-    await define(lab, [{ name: 'v1' }]);
+    await installCrd(lab, [{ name: 'v1' }]);
     const group = `${lab.id}-two.example.com`;
     const crdNames = { plural: 'cups', singular: 'cup', kind: 'Cup', listKind: 'CupList' };
     const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: anySchema } }];
@@ -139,12 +139,12 @@ export const openapi: readonly Behaviour[] = [
     }, '/openapi/v2');
   }),
   check('OpenAPI has two kinds of one group', async (lab) => {
-    await define(lab, [{ name: 'v1' }]);
-    await define(lab, [{ name: 'v1' }], { plural: 'cups' });
+    await installCrd(lab, [{ name: 'v1' }]);
+    await installCrd(lab, [{ name: 'v1' }], { plural: 'cups' });
     await untilPublished(lab, ['v1.Lab', 'v1.Cup']);
   }),
   check('OpenAPI has two versions of one kind', async (lab) => {
-    await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
+    await installCrd(lab, [{ name: 'v1' }, { name: 'v2' }]);
     await untilPublished(lab, ['v1.Lab', 'v2.Lab']);
     expect((await lab.call('GET', `/apis/${groupOf(lab)}`)).code, 200);
   }),

@@ -11,7 +11,7 @@ const check = checkFactoryFor('api-machinery');
 
 const rule = { apiGroups: ['apps'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['deployments'] };
 
-function deployment(name: string, replicas: number): Manifest {
+function makeDeployment(name: string, replicas: number): Manifest {
   const { spec } = workload('web', { replicas }, { schedulerName: 'none' });
   return { metadata: { name }, spec };
 }
@@ -49,7 +49,7 @@ async function checkMutation(lab: Lab, expression: string, pattern: object): Pro
   await installPolicy(lab, 'mutating', { reinvocationPolicy: 'Never', mutations: [mutation] });
   await lab.wait(
     async () => {
-      const created = await lab.create('deployments', deployment('web', 1), { query: { dryRun: 'All' } });
+      const created = await lab.create('deployments', makeDeployment('web', 1), { query: { dryRun: 'All' } });
       try {
         expect(created, pattern);
         return undefined;
@@ -110,17 +110,17 @@ export const policies: readonly Behaviour[] = [
       ],
       validations: [{ expression: 'variables.replicas > 1' }, { expression: 'variables.isOdd' }],
     });
-    await untilRefused(lab, deployment('even', 2), /variables\.isOdd/);
-    await lab.expectRejected(422, /variables\.replicas > 1/, lab.create('deployments', deployment('one', 1)));
-    await lab.create('deployments', deployment('three', 3));
+    await untilRefused(lab, makeDeployment('even', 2), /variables\.isOdd/);
+    await lab.expectRejected(422, /variables\.replicas > 1/, lab.create('deployments', makeDeployment('one', 1)));
+    await lab.create('deployments', makeDeployment('three', 3));
   }),
   check('a policy refuses with the message that it computes', async (lab) => {
     const messageExpression = "'wanted more than ' + string(object.spec.replicas)";
     await installPolicy(lab, 'validating', {
       validations: [{ expression: 'object.spec.replicas > 1', messageExpression }],
     });
-    await untilRefused(lab, deployment('one', 1), /wanted more than 1/);
-    await lab.create('deployments', deployment('two', 2));
+    await untilRefused(lab, makeDeployment('one', 1), /wanted more than 1/);
+    await lab.create('deployments', makeDeployment('two', 2));
   }),
   check(
     'a mutating policy changes the spec',

@@ -41,7 +41,7 @@ async function checkCounted(lab: Lab, resource: string, plural: string, hard = '
   await createQuota(lab, { [resource]: hard });
   const initialQuota = await lab.until('resourcequotas', 'quota', { status: { used: { [resource]: /./ } } });
   const initialUsage = Number(valueAt(initialQuota.status, 'used', resource));
-  await lab.create(plural, await sample(plural).draft(lab));
+  await lab.create(plural, await sample(plural).makeManifest(lab));
   await untilUsed(lab, { [resource]: String(initialUsage + 1) });
   await lab.remove(plural);
   await untilUsed(lab, { [resource]: String(initialUsage) });
@@ -92,23 +92,23 @@ export const quotas: readonly Behaviour[] = [
     await untilUsed(lab, { services: '0', 'services.nodeports': '0', 'services.loadbalancers': '0' });
   }),
   check('a quota counts pods and their requests, and refuses one too many', async (lab) => {
-    const dongle = 'example.com/dongle';
+    const extendedResource = 'example.com/dongle';
     await createQuota(lab, {
       pods: '5',
       'requests.cpu': '500m',
       'requests.memory': '100Mi',
-      [`requests.${dongle}`]: '3',
+      [`requests.${extendedResource}`]: '3',
     });
     await untilUsed(lab, { pods: '0' });
     const resources = (cpu: string) => ({
-      resources: { requests: { cpu, memory: '60Mi', [dongle]: '2' }, limits: { [dongle]: '2' } },
+      resources: { requests: { cpu, memory: '60Mi', [extendedResource]: '2' }, limits: { [extendedResource]: '2' } },
     });
     await lab.create('pods', unscheduledPod('fits', resources('300m')));
     await untilUsed(lab, {
       pods: '1',
       'requests.cpu': '300m',
       'requests.memory': '60Mi',
-      [`requests.${dongle}`]: '2',
+      [`requests.${extendedResource}`]: '2',
     });
     await lab.expectRejected(403, /exceeded quota/, lab.create('pods', unscheduledPod('more', resources('300m'))));
     const raiseCpuRequest = (pod: object) => ({ ...pod, spec: unscheduledPod('fits', resources('400m')).spec });
@@ -118,7 +118,7 @@ export const quotas: readonly Behaviour[] = [
       pods: '0',
       'requests.cpu': '0',
       'requests.memory': '0',
-      [`requests.${dongle}`]: '0',
+      [`requests.${extendedResource}`]: '0',
     });
   }),
   check('quota scopes BestEffort and NotBestEffort', (lab) =>
@@ -151,7 +151,7 @@ export const quotas: readonly Behaviour[] = [
     await lab.replace('resourcequotas', 'quota', (object) => ({ ...object, spec }));
     expect(await lab.read('resourcequotas', 'quota'), { spec });
     await lab.remove('resourcequotas', 'quota');
-    await lab.gone('resourcequotas', 'quota');
+    await lab.untilGone('resourcequotas', 'quota');
   }),
   check('quotas are listed over all namespaces, patched, and deleted together', async (lab) => {
     const labels = { lab: lab.id };

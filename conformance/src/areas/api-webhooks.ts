@@ -13,7 +13,7 @@ import {
   type Verdict,
 } from '../admission.js';
 import { checkFactoryFor, type Behaviour } from '../contract.js';
-import { crdManifest, define, groupOf, objectSchema, useVersion } from '../custom.js';
+import { crdManifest, installCrd, groupOf, objectSchema, useVersion } from '../custom.js';
 import { kubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
@@ -104,7 +104,7 @@ function makePod(name: string) {
 
 const denialChecks: readonly Behaviour[] = [
   check('webhooks refuse creation, change and deletion of custom resources', async (lab) => {
-    await define(lab, [{ name: 'v1' }]);
+    await installCrd(lab, [{ name: 'v1' }]);
     const seenRequests: AdmissionRequest[] = [];
     const respond = (request: AdmissionRequest): Verdict => {
       seenRequests.push(request);
@@ -114,15 +114,15 @@ const denialChecks: readonly Behaviour[] = [
     await install(lab, 'validating', [{ respond, operations, resources: [`${groupOf(lab)}/v1/labs`] }]);
     const create = (name: string, value: string) => lab.create('labs', { metadata: { name }, refuse: value });
     await create('two', 'DELETE');
-    const denial = /the lab refuses this/;
-    await lab.expectRejected(isErrorCode, denial, create('three', 'CREATE'));
-    await lab.expectRejected(isErrorCode, denial, lab.patch('labs', 'two', { refuse: 'UPDATE' }));
+    const denialPattern = /the lab refuses this/;
+    await lab.expectRejected(isErrorCode, denialPattern, create('three', 'CREATE'));
+    await lab.expectRejected(isErrorCode, denialPattern, lab.patch('labs', 'two', { refuse: 'UPDATE' }));
     await lab.expectRejected(
       isErrorCode,
-      denial,
+      denialPattern,
       lab.replace('labs', 'two', (current) => ({ ...current, refuse: 'UPDATE' })),
     );
-    await lab.expectRejected(isErrorCode, denial, lab.remove('labs', 'two'));
+    await lab.expectRejected(isErrorCode, denialPattern, lab.remove('labs', 'two'));
     expect(seenRequests.at(-1), { operation: 'DELETE', oldObject: { metadata: { name: 'two' } } });
     await lab.patch('labs', 'two', { refuse: 'never' });
     await lab.remove('labs', 'two');
@@ -135,14 +135,14 @@ const denialChecks: readonly Behaviour[] = [
     const resources = ['/v1/pods', '/v1/configmaps'];
     const operations = ['CREATE', 'UPDATE'];
     await install(lab, 'validating', [{ respond, resources, operations, extraFields: { timeoutSeconds: 1 } }]);
-    const denial = /the lab refuses this/;
-    await lab.expectRejected(isErrorCode, denial, lab.create('pods', makePod('bad')));
+    const denialPattern = /the lab refuses this/;
+    await lab.expectRejected(isErrorCode, denialPattern, lab.create('pods', makePod('bad')));
     await lab.expectRejected(isErrorCode, /timeout|deadline|timed out/i, lab.create('pods', makePod('hangs')));
-    await lab.gone('pods', 'hangs');
+    await lab.untilGone('pods', 'hangs');
     await createConfigMap(lab, 'good');
-    await lab.expectRejected(isErrorCode, denial, lab.patch('configmaps', 'good', { data: { bad: 'yes' } }));
+    await lab.expectRejected(isErrorCode, denialPattern, lab.patch('configmaps', 'good', { data: { bad: 'yes' } }));
     const put = lab.replace('configmaps', 'good', (current) => ({ ...current, data: { bad: 'yes' } }));
-    await lab.expectRejected(isErrorCode, denial, put);
+    await lab.expectRejected(isErrorCode, denialPattern, put);
     const namespace = `${lab.id}-free`;
     await lab.create('namespaces', { metadata: { name: namespace } });
     await lab.create('configmaps', { metadata: { name: 'bad' } }, { namespace });
@@ -195,7 +195,7 @@ const denialChecks: readonly Behaviour[] = [
     for (const plural of plurals) {
       await lab.create(plural, { metadata: { labels: { victim: lab.id } }, webhooks: [] });
       await lab.remove(plural);
-      await lab.gone(plural);
+      await lab.untilGone(plural);
     }
   }),
   check('a webhook with an unknown certificate fails closed', async (lab) => {
@@ -235,13 +235,13 @@ const mutationChecks: readonly Behaviour[] = [
     await untilAdmittedWith(lab, { first: 'yes', second: 'yes' });
   }),
   check('webhooks change custom resources', async (lab) => {
-    await define(lab, [{ name: 'v1' }]);
+    await installCrd(lab, [{ name: 'v1' }]);
     const resources = [`${groupOf(lab)}/v1/labs`];
     await install(lab, 'mutating', [{ respond: () => patchAdding('/hooked', 'yes'), resources }]);
     expect(await lab.create('labs', {}), { hooked: 'yes' });
   }),
   check('webhooks change custom resources of an older storage version', async (lab) => {
-    const crd = await define(lab, [{ name: 'v1' }, { name: 'v2' }]);
+    const crd = await installCrd(lab, [{ name: 'v1' }, { name: 'v2' }]);
     await lab.create('labs', { metadata: { name: 'old' } });
     const resources = [`${groupOf(lab)}/v1/labs`, `${groupOf(lab)}/v2/labs`];
     const operations = ['CREATE', 'UPDATE'];
@@ -258,7 +258,7 @@ const mutationChecks: readonly Behaviour[] = [
     expect(await lab.read('labs', 'old'), { apiVersion: `${groupOf(lab)}/v2`, size: 1, hooked: 'yes' });
   }),
   check('fields that webhooks add are pruned by the schema', async (lab) => {
-    await define(lab, [{ name: 'v1', schema: objectSchema({ known: string }) }]);
+    await installCrd(lab, [{ name: 'v1', schema: objectSchema({ known: string }) }]);
     const resources = [`${groupOf(lab)}/v1/labs`];
     await install(lab, 'mutating', [
       { name: 'first', respond: () => patchAdding('/known', 'yes'), resources },
@@ -306,7 +306,7 @@ function startConversionWebhook(lab: Lab): object {
     return { apiVersion: 'apiextensions.k8s.io/v1', kind: 'ConversionReview', response };
   });
   // Keep the webhook up until the CRD is gone, because deleting its objects may convert them.
-  lab.later(() => lab.gone('customresourcedefinitions', `labs.${groupOf(lab)}`));
+  lab.later(() => lab.untilGone('customresourcedefinitions', `labs.${groupOf(lab)}`));
   return { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
 }
 
@@ -317,13 +317,13 @@ function twoVersions(more: object = {}, v2Fields: object = {}) {
 
 const conversionChecks: readonly Behaviour[] = [
   check('a custom resource is converted by a webhook', async (lab) => {
-    await define(lab, twoVersions(), { conversion: startConversionWebhook(lab) });
+    await installCrd(lab, twoVersions(), { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { size: 'big' });
     useVersion(lab, 'v2');
     expect(await lab.read('labs'), { apiVersion: `${groupOf(lab)}/v2`, spec: { size: 'big' }, size: absent });
   }),
   check('a list of both stored versions is converted by a webhook', async (lab) => {
-    const crd = await define(lab, twoVersions(), { conversion: startConversionWebhook(lab) });
+    const crd = await installCrd(lab, twoVersions(), { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { metadata: { name: 'one' }, size: 'one' });
     const storage = (index: number, value: boolean) => ({
       op: 'replace',
@@ -341,7 +341,7 @@ const conversionChecks: readonly Behaviour[] = [
   check('fields of converted custom resources can be selected by', async (lab) => {
     const selectableBy = (jsonPath: string) => ({ selectableFields: [{ jsonPath }] });
     const versions = twoVersions(selectableBy('.size'), selectableBy('.spec.size'));
-    await define(lab, versions, { conversion: startConversionWebhook(lab) });
+    await installCrd(lab, versions, { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { metadata: { name: 'one' }, size: 'big' });
     await lab.create('labs', { metadata: { name: 'two' }, size: 'small' });
     const includesExpected = including({ metadata: { name: 'one' } });

@@ -143,7 +143,7 @@ const rolloutComplete = (replicas: number, extraStatus: object = {}) => ({
   status: { replicas, updatedReplicas: replicas, availableReplicas: replicas, ...extraStatus },
 });
 
-export const deployments: readonly Behaviour[] = [
+export const deploymentChecks: readonly Behaviour[] = [
   check(
     'Recreate ends the old pods first',
     async (lab) => {
@@ -262,7 +262,7 @@ async function untilOnEveryNode(lab: Lab, extraStatus: object = {}): Promise<Api
   return lab.until('daemonsets', 'web', { status: { numberReady: nodes, updatedNumberScheduled: nodes } });
 }
 
-export const daemonSets: readonly Behaviour[] = [
+export const daemonSetChecks: readonly Behaviour[] = [
   check(
     'a DaemonSet has a pod on each node',
     async (lab) => {
@@ -364,9 +364,9 @@ export const daemonSets: readonly Behaviour[] = [
     await setTemplate(lab, 'daemonsets', stepEnvPatch('two'));
     await lab.untilList('controllerrevisions', 'app=web', including({ revision: 3 }));
     await lab.remove('controllerrevisions', 'second').catch(() => undefined);
-    await lab.gone('controllerrevisions', 'second');
+    await lab.untilGone('controllerrevisions', 'second');
     await lab.removeAll('controllerrevisions', `${lab.id}=patched`);
-    await lab.gone('controllerrevisions', name);
+    await lab.untilGone('controllerrevisions', name);
   }),
 ];
 

@@ -33,7 +33,7 @@ function createIndexedJob(
   );
 }
 
-function finished(type: 'Complete' | 'Failed', reason?: string) {
+function finishedStatus(type: 'Complete' | 'Failed', reason?: string) {
   return { conditions: including({ type, status: 'True', ...(reason === undefined ? {} : { reason }) }) };
 }
 
@@ -49,7 +49,7 @@ const exitCodePolicy = (action: string, values = [3]) => ({
 
 async function checkSuccessPolicy(lab: Lab, rule: object, script = exitOnlyIndexZero): Promise<void> {
   await createIndexedJob(lab, script, 2, { successPolicy: { rules: [rule] } });
-  const status = await untilJobStatus(lab, finished('Complete', 'SuccessPolicy'));
+  const status = await untilJobStatus(lab, finishedStatus('Complete', 'SuccessPolicy'));
   expect(fieldAt(status, 'status.conditions'), including({ type: 'SuccessCriteriaMet', reason: 'SuccessPolicy' }));
   await lab.untilList(
     'pods',
@@ -90,7 +90,7 @@ export const jobs: readonly Behaviour[] = [
   }),
   check('a Job fails at once on a chosen exit code', async (lab) => {
     await lab.create('jobs', job('exit 3', { backoffLimit: 6, podFailurePolicy: exitCodePolicy('FailJob') }));
-    await untilJobStatus(lab, { ...finished('Failed', 'PodFailurePolicy'), failed: 1 });
+    await untilJobStatus(lab, { ...finishedStatus('Failed', 'PodFailurePolicy'), failed: 1 });
   }),
   baseCheck('Jobs take conditions and annotations at /status', async (lab) => {
     await lab.create('jobs', job('true', { suspend: true }));
@@ -98,7 +98,7 @@ export const jobs: readonly Behaviour[] = [
   }),
   check('pods of an Indexed Job know their index', async (lab) => {
     await createIndexedJob(lab, 'echo "index $JOB_COMPLETION_INDEX"', 2);
-    await untilJobStatus(lab, { ...finished('Complete'), succeeded: 2, completedIndexes: '0,1' });
+    await untilJobStatus(lab, { ...finishedStatus('Complete'), succeeded: 2, completedIndexes: '0,1' });
     const indexAnnotation = 'batch.kubernetes.io/job-completion-index';
     for (const pod of (await lab.list('pods')).items) {
       const index = pod.metadata.annotations?.[indexAnnotation];
@@ -111,13 +111,13 @@ export const jobs: readonly Behaviour[] = [
     await lab.create('jobs', job('sleep 3600', { parallelism: 2, completions: 2 }));
     await untilJobStatus(lab, { active: 2 });
     await lab.remove('jobs', 'job', { propagationPolicy: 'Foreground' });
-    await lab.gone('jobs', 'job');
+    await lab.untilGone('jobs', 'job');
     await lab.untilList('pods', 'app=job', []);
   }),
   check('a Job with a limit for each index finishes the others', async (lab) => {
     await createIndexedJob(lab, failOddIndexes, 4, { backoffLimitPerIndex: 1 });
     await untilJobStatus(lab, {
-      ...finished('Failed'),
+      ...finishedStatus('Failed'),
       failedIndexes: '1,3',
       completedIndexes: '0,2',
       failed: 4,
@@ -139,7 +139,7 @@ export const jobs: readonly Behaviour[] = [
     await untilJobStatus(lab, { active: 1 });
     expect((await lab.listAll('jobs', { labelSelector: `lab=${lab.id}` })).items.length, 1);
     await lab.removeAll('jobs', `lab=${lab.id}`, { propagationPolicy: 'Background' });
-    await lab.gone('jobs', 'job');
+    await lab.untilGone('jobs', 'job');
   }),
   check('an index fails at its first failure on a chosen exit code', async (lab) => {
     const podFailurePolicy = exitCodePolicy('FailIndex');
@@ -148,7 +148,7 @@ export const jobs: readonly Behaviour[] = [
       podFailurePolicy,
     });
     await untilJobStatus(lab, {
-      ...finished('Failed'),
+      ...finishedStatus('Failed'),
       failedIndexes: '1',
       completedIndexes: '0',
       failed: 1,
@@ -163,7 +163,7 @@ export const jobs: readonly Behaviour[] = [
       { name: 'main', image: busybox, command, volumeMounts: [{ name: 'lab', mountPath: '/lab' }] },
     ];
     await lab.create('jobs', job('', {}, { ...volumes, containers }));
-    await untilJobStatus(lab, { ...finished('Complete'), succeeded: 1 });
+    await untilJobStatus(lab, { ...finishedStatus('Complete'), succeeded: 1 });
     const [pod] = (await lab.list('pods')).items;
     expect(fieldAt(pod, 'status.containerStatuses.0.restartCount'), 1);
   }),
@@ -171,7 +171,7 @@ export const jobs: readonly Behaviour[] = [
     const script = 'test "$JOB_COMPLETION_INDEX" = 3 && sleep 3600; exit 1';
     await createIndexedJob(lab, script, 4, { backoffLimitPerIndex: 0, maxFailedIndexes: 1 });
     const reason = 'MaxFailedIndexesExceeded';
-    const { status } = await untilJobStatus(lab, finished('Failed', reason));
+    const { status } = await untilJobStatus(lab, finishedStatus('Failed', reason));
     expect(propertiesOf(status).conditions, including({ type: 'FailureTarget', reason }));
     await lab.untilList(
       'pods',

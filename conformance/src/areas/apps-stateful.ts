@@ -123,7 +123,7 @@ const statefulSetChecks: readonly Behaviour[] = [
     await setStep(lab, 'two', { replicas: 2 });
     await untilReady(2, { updatedReplicas: 2 })(lab);
     await lab.removeAll('statefulsets', `lab=${lab.id}`);
-    await lab.gone('statefulsets', 'web');
+    await lab.untilGone('statefulsets', 'web');
   }),
   check('a StatefulSet updates pods from its partition on', async (lab) => {
     const updateStrategy = (partition: number) => ({
@@ -176,7 +176,7 @@ const budgetChecks: readonly Behaviour[] = [
     await lab.patch('poddisruptionbudgets', 'budget', { spec: { minAvailable: 0 } });
     await lab.until('poddisruptionbudgets', 'budget', { status: { disruptionsAllowed: 1 } });
     await evict();
-    await lab.gone('pods', 'pod');
+    await lab.untilGone('pods', 'pod');
   }),
   check("a PodDisruptionBudget's status follows its pods", async (lab) => {
     await createBudget(lab, 1);

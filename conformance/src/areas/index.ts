@@ -1,14 +1,14 @@
 import type { Behaviour } from '../contract.js';
 import { aggregationChecks } from './api-aggregation.js';
 import { customResourceChecks, strictness } from './api-custom-resources.js';
-import { garbage, namespaces } from './api-deletion.js';
-import { discovery } from './api-discovery.js';
+import { garbageCollectionChecks, namespaces } from './api-deletion.js';
+import { discoveryChecks } from './api-discovery.js';
 import { openapi } from './api-openapi.js';
 import { policies } from './api-policies.js';
 import { quotas } from './api-quotas.js';
 import { watches } from './api-watches.js';
 import { webhooks } from './api-webhooks.js';
-import { daemonSets, deployments, replicas } from './apps-controllers.js';
+import { daemonSetChecks, deploymentChecks, replicas } from './apps-controllers.js';
 import { cronJobChecks, jobs } from './apps-jobs.js';
 import { statefulAppChecks } from './apps-stateful.js';
 import { authChecks } from './auth.js';
@@ -25,20 +25,20 @@ import { volumes } from './storage-volumes.js';
 
 const unsortedChecks: readonly Behaviour[] = [
   ...collectionChecks,
-  ...discovery,
+  ...discoveryChecks,
   ...aggregationChecks,
   ...watches,
   ...customResourceChecks,
   ...strictness,
   ...openapi,
-  ...garbage,
+  ...garbageCollectionChecks,
   ...namespaces,
   ...quotas,
   ...policies,
   ...webhooks,
   ...replicas,
-  ...deployments,
-  ...daemonSets,
+  ...deploymentChecks,
+  ...daemonSetChecks,
   ...statefulAppChecks,
   ...jobs,
   ...cronJobChecks,

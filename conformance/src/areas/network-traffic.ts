@@ -34,7 +34,7 @@ async function startEcho(lab: Lab, name: string, spec: object, port: object = {}
  * Sends datagrams from a pod until one gets a response. Returns that response, or the string 'nothing' after
  * 5 s.
  */
-async function datagramResponse(lab: Lab, clientName: string, to: string, spec: object = {}): Promise<string> {
+async function queryUdp(lab: Lab, clientName: string, to: string, spec: object = {}): Promise<string> {
   const script = `const [host, port] = process.argv[1].split(':');
 const socket = require('dgram').createSocket('udp4');
 const end = (text) => { console.log(text); process.exit(0); };
@@ -68,7 +68,7 @@ async function reachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', extraClientS
     const [name, clientName, spec] = [`server-${index}`, `client-${index}`, { nodeName: metadata.name }];
     if (protocol === 'UDP') {
       const ip = fieldAt(await startEcho(lab, name, spec), 'status.podIP');
-      expect(await datagramResponse(lab, clientName, `${ip}:8080`, clientSpec), name);
+      expect(await queryUdp(lab, clientName, `${ip}:8080`, clientSpec), name);
     } else {
       const ip = fieldAt(await startServer(lab, name, { app: name }, spec), 'status.podIP');
       await untilResponds(lab, `http://${ip}:8080/`, new RegExp(`^${name} `), clientName, clientSpec);
@@ -94,7 +94,7 @@ async function checkSharedHostPort(lab: Lab): Promise<void> {
   const [, , datagram] = await Promise.all([
     untilResponds(lab, `http://127.0.0.1:${hostPort}/`, /^local /, 'first-client', hostClientSpec),
     untilResponds(lab, `http://${address}:${hostPort}/`, /^outer /, 'second-client', hostClientSpec),
-    datagramResponse(lab, 'third-client', `${address}:${hostPort}`, hostClientSpec),
+    queryUdp(lab, 'third-client', `${address}:${hostPort}`, hostClientSpec),
   ]);
   expect(datagram, 'datagrams');
 }
@@ -122,13 +122,13 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
   await untilRunning(lab, 'both');
   const to = `${fieldAt(webService, 'spec.clusterIP')}:80`;
   const [datagram] = await Promise.all([
-    datagramResponse(lab, 'first-client', to),
+    queryUdp(lab, 'first-client', to),
     untilResponds(lab, `http://${to}/`, /^both/, 'second-client'),
   ]);
   expect(datagram, 'both');
   await lab.patch('services', 'web', { spec: { ports: [port('TCP')] } });
   await lab.sleep(1_000);
-  expect(await datagramResponse(lab, 'third-client', to), 'nothing', 'without the port for datagrams');
+  expect(await queryUdp(lab, 'third-client', to), 'nothing', 'without the port for datagrams');
   await untilResponds(lab, `http://${to}/`, /^both/, 'fourth-client');
 }
 

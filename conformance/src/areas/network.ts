@@ -86,7 +86,7 @@ export function untilEndpoints(lab: Lab, subsets: unknown, name = 'web'): Promis
   return lab.until('endpoints', name, { subsets });
 }
 
-const endpoints: readonly Behaviour[] = [
+const endpointChecks: readonly Behaviour[] = [
   check("the API server's endpoints and slices agree", async (lab) => {
     const inDefault = { namespace: 'default' };
     const { subsets } = await lab.read('endpoints', 'kubernetes', inDefault);
@@ -128,7 +128,7 @@ const endpoints: readonly Behaviour[] = [
     await createService(lab, { selector: { app: 'none' } });
     await untilEndpoints(lab, absent);
     await lab.remove('services', 'web');
-    await lab.gone('endpoints', 'web');
+    await lab.untilGone('endpoints', 'web');
   }),
   check('Endpoints made by hand are copied to a slice', async (lab) => {
     await createService(lab);
@@ -156,7 +156,7 @@ const endpoints: readonly Behaviour[] = [
     const ip = fieldAt(await untilRunning(lab), 'status.podIP');
     await untilEndpoints(lab, [{ addresses: [{ ip, targetRef: { name: 'pod' } }], ports: [{ port: 80 }] }]);
     await lab.remove('services', 'web');
-    await lab.gone('endpoints', 'web');
+    await lab.untilGone('endpoints', 'web');
   }),
   checkOnNodes('endpoints appear soon after their Service', async (lab) => {
     await startPod(lab);
@@ -311,7 +311,7 @@ async function checkTypeChange(lab: Lab, initialSpec: object, to: object, patter
   expect(await lab.replace('services', 'web', put), { spec: pattern });
 }
 
-const external = { type: 'ExternalName', externalName: 'example.com' };
+const externalNameSpec = { type: 'ExternalName', externalName: 'example.com' };
 const noAddress = { clusterIP: '', clusterIPs: null };
 
 const serviceChecks: readonly Behaviour[] = [
@@ -327,15 +327,15 @@ const serviceChecks: readonly Behaviour[] = [
   }),
   check('Endpoints are deleted together by label', (lab) => checkDeleteCollection(lab, sample('endpoints'))),
   check('a Service gives its address back for an external name', (lab) =>
-    checkTypeChange(lab, {}, { ...external, ...noAddress }, { ...external, clusterIP: (ip: unknown) => !ip }),
+    checkTypeChange(lab, {}, { ...externalNameSpec, ...noAddress }, { ...externalNameSpec, clusterIP: (ip: unknown) => !ip }),
   ),
   check('a Service gets an address in place of its external name', (lab) =>
-    checkTypeChange(lab, external, { type: 'ClusterIP', externalName: '' }, { clusterIP: /^[\da-f.:]+$/ }),
+    checkTypeChange(lab, externalNameSpec, { type: 'ClusterIP', externalName: '' }, { clusterIP: /^[\da-f.:]+$/ }),
   ),
   check('a Service gets a node port in place of its external name', (lab) =>
     checkTypeChange(
       lab,
-      external,
+      externalNameSpec,
       { type: 'NodePort', externalName: '' },
       { clusterIP: /^[\da-f.:]+$/, ports: [{ nodePort: (port: number) => port > 0 }] },
     ),
@@ -344,7 +344,7 @@ const serviceChecks: readonly Behaviour[] = [
     checkTypeChange(
       lab,
       { type: 'NodePort' },
-      { ...external, ...noAddress, ports: [{ port: 80 }] },
+      { ...externalNameSpec, ...noAddress, ports: [{ port: 80 }] },
       { clusterIP: (ip: unknown) => !ip, ports: [{ nodePort: (port: unknown) => !port }] },
     ),
   ),
@@ -374,7 +374,7 @@ async function untilResolves(lab: Lab, name: string, expectedPattern: RegExp, cl
 const withDns = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['nodes', 'DNS'] });
 
-const dns: readonly Behaviour[] = [
+const dnsChecks: readonly Behaviour[] = [
   withDns("pods resolve the API server's name", (lab) =>
     untilResolves(lab, 'kubernetes.default.svc.cluster.local', nslookupAddress),
   ),
@@ -440,10 +440,10 @@ const dnsFileChecks: readonly Behaviour[] = [
 ];
 
 export const network: readonly Behaviour[] = [
-  ...endpoints,
+  ...endpointChecks,
   ...serviceChecks,
   ...traffic,
   sessionAffinityCheck,
-  ...dns,
+  ...dnsChecks,
   ...dnsFileChecks,
 ];

@@ -87,7 +87,7 @@ function resourceEnv(name: string, resource: string): object {
   return { name, valueFrom: { resourceFieldRef: { resource } } };
 }
 
-const downward: readonly Behaviour[] = [
+const downwardApiChecks: readonly Behaviour[] = [
   check("variables have the container's resources", async (lab) => {
     const env = [
       resourceEnv('CPU_LIMIT', 'limits.cpu'),
@@ -160,7 +160,7 @@ function terminated(state: object): object {
 }
 
 /** Runs a container to completion, and checks its termination message. */
-async function expectMessage(
+async function expectTerminationMessage(
   lab: Lab,
   script: string,
   expectedMessage: string,
@@ -177,22 +177,22 @@ const fallbackToLogs = { terminationMessagePolicy: 'FallbackToLogsOnError' };
 
 const terminationChecks: readonly Behaviour[] = [
   check('a container that succeeds has no message from its log', (lab) =>
-    expectMessage(lab, 'echo done', '', fallbackToLogs),
+    expectTerminationMessage(lab, 'echo done', '', fallbackToLogs),
   ),
   check('a file has the termination message', (lab) =>
-    expectMessage(lab, 'printf done > "$0"', 'done', { terminationMessagePath: '/dev/end-log' }, [
+    expectTerminationMessage(lab, 'printf done > "$0"', 'done', { terminationMessagePath: '/dev/end-log' }, [
       '/dev/end-log',
     ]),
   ),
   check('the log has the termination message of a failure', (lab) =>
-    expectMessage(lab, 'printf done; exit 1', 'done', fallbackToLogs),
+    expectTerminationMessage(lab, 'printf done; exit 1', 'done', fallbackToLogs),
   ),
   baseCheck(
     'another user than root writes a termination message',
     (lab) => {
       const securityContext = { runAsUser: 1000 };
       const script = 'printf $(id -u) > "$0"';
-      return expectMessage(lab, script, '1000', { terminationMessagePath: '/dev/end-log', securityContext }, [
+      return expectTerminationMessage(lab, script, '1000', { terminationMessagePath: '/dev/end-log', securityContext }, [
         '/dev/end-log',
       ]);
     },
@@ -210,11 +210,11 @@ const terminationChecks: readonly Behaviour[] = [
         spec: { restartPolicy, volumes: [{ name: 'lab', emptyDir: {} }] },
       });
     await Promise.all([startWithPolicy('always', 'Always'), startWithPolicy('onfailure', 'OnFailure'), startWithPolicy('never', 'Never')]);
-    const finished = (phase: string, restartCount: number) => ({
+    const finishedStatus = (phase: string, restartCount: number) => ({
       status: { phase, containerStatuses: [{ restartCount }] },
     });
-    await lab.until('pods', 'never', finished('Failed', 0));
-    await lab.until('pods', 'onfailure', finished('Succeeded', 1));
+    await lab.until('pods', 'never', finishedStatus('Failed', 0));
+    await lab.until('pods', 'onfailure', finishedStatus('Succeeded', 1));
     const running = {
       status: { phase: 'Running', containerStatuses: [{ restartCount: 2, state: { running: {} } }] },
     };
@@ -226,7 +226,7 @@ const terminationChecks: readonly Behaviour[] = [
       status: { containerStatuses: [{ lastState: { terminated: { exitCode: 1 } } }] },
     });
     await lab.remove('pods', 'pod');
-    await lab.gone('pods', 'pod');
+    await lab.untilGone('pods', 'pod');
   }),
   check('a failed container tells a reason', async (lab) => {
     await startPod(lab, { container: shell('exit 1'), spec: { restartPolicy: 'Never' } });
@@ -303,10 +303,10 @@ const initContainers: readonly Behaviour[] = [
   ),
 ];
 
-const ephemeral = (name: string) => ({ name, image: busybox, command: ['sleep', '3600'] });
+const ephemeralContainer = (name: string) => ({ name, image: busybox, command: ['sleep', '3600'] });
 
 async function addEphemeralContainer(lab: Lab, name: string): Promise<void> {
-  const spec = { ephemeralContainers: [ephemeral(name)] };
+  const spec = { ephemeralContainers: [ephemeralContainer(name)] };
   await lab.patch('pods', 'pod', { spec }, { sub: 'ephemeralcontainers', type: 'strategic' });
   const running = (list: unknown) => including({ name, state: { running: {} } })(list);
   await lab.until('pods', 'pod', { status: { ephemeralContainerStatuses: running } });
@@ -359,14 +359,14 @@ const runningPodChecks: readonly Behaviour[] = [
     await lab.until('pods', 'pod', { status: { hostIP: /^[\da-f.:]+$/ } });
   }),
   baseCheck('a pod with equal requests and limits is Guaranteed', async (lab) => {
-    const equal = { resources: { requests: resources.requests, limits: resources.requests } };
-    expect(await createUnscheduledPod(lab, { container: equal }), { status: { qosClass: 'Guaranteed' } });
+    const guaranteedResources = { resources: { requests: resources.requests, limits: resources.requests } };
+    expect(await createUnscheduledPod(lab, { container: guaranteedResources }), { status: { qosClass: 'Guaranteed' } });
   }),
 ];
 
 export const containers: readonly Behaviour[] = [
   ...envSourceChecks,
-  ...downward,
+  ...downwardApiChecks,
   ...terminationChecks,
   ...commandChecks,
   ...initContainers,

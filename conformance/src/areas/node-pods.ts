@@ -56,12 +56,12 @@ const podApiChecks: readonly Behaviour[] = [
     expect(await lab.patch('pods', 'pod', change, { type: 'strategic' }), change);
     await checkStatus(lab, 'pods', 'pod', { conditions: [{ ...testCondition, type: 'Ready' }] });
     await lab.removeAll('pods', `lab=${lab.id}`);
-    await lab.gone('pods', 'pod');
+    await lab.untilGone('pods', 'pod');
   }),
 ];
 
 /** Kubernetes' suite checks pod generations from 1.35 on. */
-const generations: readonly Behaviour[] = [
+const generationChecks: readonly Behaviour[] = [
   baseCheck(
     "a pod's generation counts its deletion",
     async (lab) => {
@@ -164,14 +164,14 @@ async function setTaint(lab: Lab, isOn: boolean): Promise<void> {
   });
 }
 
-const evictions: readonly Behaviour[] = [
+const evictionChecks: readonly Behaviour[] = [
   check('pods leave a tainted node each in their time', async (lab) => {
     await createTaintedNode(lab, { soon: 2, later: 7 });
     const startedMs = performance.now();
-    await lab.gone('pods', 'soon');
+    await lab.untilGone('pods', 'soon');
     expect(performance.now() - startedMs, (ms: number) => ms > 1_500, 'the time of the first');
     expect(await lab.read('pods', 'later'), { metadata: { deletionTimestamp: absent } });
-    await lab.gone('pods', 'later');
+    await lab.untilGone('pods', 'later');
     expect(performance.now() - startedMs, (ms: number) => ms > 6_500, 'the time of the second');
   }),
   check('a pod stays when the taint goes in time', async (lab) => {
@@ -226,7 +226,7 @@ const respondsWith = (code: number) =>
   `require('http').createServer((q, a) => { a.statusCode = ${code}; a.end() }).listen(8080)`;
 
 /** Responds to every call with a `HealthCheckResponse` that says SERVING (grpc.health.v1). */
-const grpcServer = `require('http2').createServer().on('stream', (stream) => {
+const grpcServerScript = `require('http2').createServer().on('stream', (stream) => {
   stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
   stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
   stream.end(Buffer.from([0, 0, 0, 0, 2, 8, 1]));
@@ -247,7 +247,7 @@ const probes: readonly Behaviour[] = [
     await expectNoRestart(lab);
   }),
   checkOnNodes('a good gRPC probe restarts nothing', async (lab) => {
-    await startPod(lab, { container: serverWithStartupProbe({ grpc: { port: 8_080 } }, grpcServer) });
+    await startPod(lab, { container: serverWithStartupProbe({ grpc: { port: 8_080 } }, grpcServerScript) });
     await expectNoRestart(lab);
   }),
   checkOnNodes('a gRPC probe without a server restarts the container', async (lab) => {
@@ -315,7 +315,7 @@ async function untilRequested(lab: Lab, path: string): Promise<void> {
   }, path);
 }
 
-const hooks: readonly Behaviour[] = [
+const hookChecks: readonly Behaviour[] = [
   checkOnNodes('a command runs after the start', async (lab) => {
     const lifecycle = { postStart: { exec: { command: ['touch', '/lab/started'] } } };
     await startPod(lab, { container: { lifecycle, volumeMounts }, spec: emptyDir });
@@ -337,7 +337,7 @@ const hooks: readonly Behaviour[] = [
     await untilRunning(lab);
     await lab.remove('pods', 'pod');
     await untilRequested(lab, '/ends');
-    await lab.gone('pods', 'pod');
+    await lab.untilGone('pods', 'pod');
   }),
   checkOnNodes('a request is sent before the end', async (lab) => {
     const host = await startListener(lab);
@@ -346,7 +346,7 @@ const hooks: readonly Behaviour[] = [
     await untilRunning(lab);
     await lab.remove('pods', 'pod');
     await untilRequested(lab, '/ends');
-    await lab.gone('pods', 'pod');
+    await lab.untilGone('pods', 'pod');
   }),
 ];
 
@@ -462,11 +462,11 @@ const otherChecks: readonly Behaviour[] = [
 
 export const pods: readonly Behaviour[] = [
   ...podApiChecks,
-  ...generations,
+  ...generationChecks,
   ...runtimeClasses,
-  ...evictions,
+  ...evictionChecks,
   ...probes,
-  ...hooks,
+  ...hookChecks,
   ...resizes,
   ...otherChecks,
 ];

@@ -83,19 +83,19 @@ async function checkPreemption(
   lab.later(() => lab.remove('pods', lab.id, { gracePeriodSeconds: 0 }, { namespace }));
   await lab.create('pods', { metadata, spec: { terminationGracePeriodSeconds: 0, ...spec } }, { namespace });
   if (finalizers.length > 0) {
-    const disrupted = { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler' };
+    const disruptionCondition = { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler' };
     await lab.until('pods', 'low', {
       metadata: { deletionTimestamp: /./ },
-      status: { conditions: including(disrupted) },
+      status: { conditions: including(disruptionCondition) },
     });
     await lab.patch('pods', 'low', { metadata: { finalizers: null } });
   }
-  await lab.gone('pods', 'low');
+  await lab.untilGone('pods', 'low');
   await lab.until('pods', lab.id, scheduled, undefined, { namespace });
   expect(await lab.read('pods', 'middle'), { metadata: { deletionTimestamp: absent } });
 }
 
-function hostPort(hostIP?: string): object {
+function withHostPort(hostIP?: string): object {
   return {
     ports: [
       { containerPort: 80, hostPort: 54_321, protocol: 'TCP', ...(hostIP === undefined ? {} : { hostIP }) },
@@ -157,9 +157,9 @@ export const scheduling: readonly Behaviour[] = [
   }),
   check('a hostPort without a hostIP conflicts with the same port on 127.0.0.1', async (lab) => {
     await createTestNode(lab);
-    await startPod(lab, { name: 'first', container: hostPort(), spec: onTestNode(lab) });
+    await startPod(lab, { name: 'first', container: withHostPort(), spec: onTestNode(lab) });
     await lab.until('pods', 'first', scheduled);
-    await startPod(lab, { name: 'second', container: hostPort('127.0.0.1'), spec: onTestNode(lab) });
+    await startPod(lab, { name: 'second', container: withHostPort('127.0.0.1'), spec: onTestNode(lab) });
     await lab.until('pods', 'second', unschedulable);
   }),
   check('preemption evicts no more pods than needed', async (lab) => {
@@ -185,15 +185,15 @@ export const scheduling: readonly Behaviour[] = [
       spec: onTestNode(lab, { priorityClassName }),
     });
     await lab.until('pods', 'of-4', scheduled);
-    await Promise.all([lab.gone('pods', 'of-1'), lab.gone('pods', 'of-2')]);
+    await Promise.all([lab.untilGone('pods', 'of-1'), lab.untilGone('pods', 'of-2')]);
     expect(await lab.read('pods', 'of-3'), { metadata: { deletionTimestamp: absent } });
   }),
   check("a PriorityClass's value is fixed", async (lab) => {
     await lab.create('priorityclasses', { value: 7, description: 'first' });
-    const described = (description: string) => ({ value: 7, description });
-    expect(await lab.patch('priorityclasses', lab.id, { description: 'second' }), described('second'));
+    const withDescription = (description: string) => ({ value: 7, description });
+    expect(await lab.patch('priorityclasses', lab.id, { description: 'second' }), withDescription('second'));
     const put = (current: object) => ({ ...current, description: 'third' });
-    expect(await lab.replace('priorityclasses', lab.id, put), described('third'));
+    expect(await lab.replace('priorityclasses', lab.id, put), withDescription('third'));
     await lab.expectRejected(422, /value/, lab.patch('priorityclasses', lab.id, { value: 8 }));
   }),
   check('a pod takes the place of the least important one', async (lab) => {

@@ -30,7 +30,7 @@ export const storageObjects: readonly Behaviour[] = [
   ...immutables,
   check('pods with volumes of a CSI driver are stored', async (lab) => {
     const volumes = [{ name: 'lab', csi: { driver: 'lab.example.com', volumeAttributes: { size: 'big' } } }];
-    const draft = {
+    const manifest = {
       metadata: { labels: { lab: lab.id } },
       spec: {
         schedulerName: 'none',
@@ -42,11 +42,11 @@ export const storageObjects: readonly Behaviour[] = [
     expect(await createUnscheduledPod(lab, { spec: { volumes } }), {
       spec: { volumes: (list: object[]) => 'csi' in (list[0] ?? {}) },
     });
-    await checkEveryVerb(lab, { plural: 'pods', draft: () => draft });
+    await checkEveryVerb(lab, { plural: 'pods', makeManifest: () => manifest });
   }),
   check('volumes and claims take a status', async (lab) => {
     for (const plural of ['persistentvolumes', 'persistentvolumeclaims'])
-      await lab.create(plural, await sample(plural).draft(lab));
+      await lab.create(plural, await sample(plural).makeManifest(lab));
     await checkStatus(
       lab,
       'persistentvolumeclaims',
@@ -58,9 +58,9 @@ export const storageObjects: readonly Behaviour[] = [
     await checkStatus(lab, 'persistentvolumes', lab.id, status, { annotations: false });
   }),
   check('a VolumeAttachment is attached at /status', async (lab) => {
-    const draft = await sample('volumeattachments').draft(lab);
+    const manifest = await sample('volumeattachments').makeManifest(lab);
     const isNotAttached = (attached: unknown) => attached !== true;
-    expect(await lab.create('volumeattachments', draft), { status: { attached: isNotAttached } });
+    expect(await lab.create('volumeattachments', manifest), { status: { attached: isNotAttached } });
     const subresource = { sub: 'status' };
     const attachedStatus = (value: boolean) => ({ status: { attached: value } });
     expect(await lab.patch('volumeattachments', lab.id, attachedStatus(true), subresource), attachedStatus(true));

@@ -198,7 +198,7 @@ const megabyte = 1_048_576;
 const resources = { requests: { cpu: '250m', memory: '32Mi' }, limits: { cpu: '1250m', memory: '64Mi' } };
 const labels = { app: 'pod', color: 'red' };
 
-function downward(items: object[], isProjected: boolean, extraFields: object = {}): object {
+function downwardVolume(items: object[], isProjected: boolean, extraFields: object = {}): object {
   return isProjected
     ? { projected: { sources: [{ downwardAPI: { items } }], ...extraFields } }
     : { downwardAPI: { items, ...extraFields } };
@@ -208,7 +208,7 @@ const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProject
   const title = isProjected ? 'a projected downward file' : 'a downward file';
   const resourceVolume = (resource: string, extraFields: object = {}) => {
     const resourceFieldRef = { containerName: 'main', resource, ...extraFields };
-    return downward([{ path: 'amount', resourceFieldRef }], isProjected);
+    return downwardVolume([{ path: 'amount', resourceFieldRef }], isProjected);
   };
   const resourceCheck = (
     name: string,
@@ -225,7 +225,7 @@ const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProject
     baseCheck(
       `${title} follows the pod's ${metadataField}`,
       async (lab) => {
-        const volume = downward([{ path: metadataField, fieldRef: { fieldPath: `metadata.${metadataField}` } }], isProjected);
+        const volume = downwardVolume([{ path: metadataField, fieldRef: { fieldPath: `metadata.${metadataField}` } }], isProjected);
         const metadata = { name: 'pod', [metadataField]: labels };
         await startWithVolumes(lab, [{ name: 'lab', ...volume }], { metadata });
         await untilFileHas(lab, `/lab/${metadataField}`, /^color="red"$/m);
@@ -242,13 +242,13 @@ const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProject
     resourceCheck("node's CPUs in place of a limit", 'limits.cpu', /^[1-9]\d*$/, { limited: false }),
     resourceCheck("node's memory in place of a limit", 'limits.memory', /^[1-9]\d{6,}$/, { limited: false }),
     check(`${title} has the pod's name`, async (lab) => {
-      expect(await runWithVolume(lab, downward(podNameItems, isProjected), ['cat', '/lab/name']), 'pod');
+      expect(await runWithVolume(lab, downwardVolume(podNameItems, isProjected), ['cat', '/lab/name']), 'pod');
     }),
     check(`${title} takes a default mode`, async (lab) => {
-      expect(await modeOf(lab, downward(podNameItems, isProjected, { defaultMode: 0o400 }), '/lab/name'), '400\n');
+      expect(await modeOf(lab, downwardVolume(podNameItems, isProjected, { defaultMode: 0o400 }), '/lab/name'), '400\n');
     }),
     check(`${title} takes a mode of its own`, async (lab) => {
-      const volume = downward(
+      const volume = downwardVolume(
         podNameItems.map((file) => ({ ...file, mode: 0o400 })),
         isProjected,
       );
@@ -264,7 +264,7 @@ const media = [
   { name: 'in memory', emptyDir: { medium: 'Memory' } },
 ];
 
-const emptyDirs: readonly Behaviour[] = [
+const emptyDirChecks: readonly Behaviour[] = [
   ...media.flatMap(({ name, emptyDir }) => [
     check(`an emptyDir ${name} is open to all`, async (lab) => {
       // Like the official check, this check ignores the sticky bit, which a tmpfs has by default.
@@ -373,7 +373,7 @@ const subPaths: readonly Behaviour[] = [
 const nodeArea = checkFactoryFor('node');
 const needsNodes = { needs: ['nodes'] as const };
 
-const expressions: readonly Behaviour[] = [
+const subPathExprChecks: readonly Behaviour[] = [
   nodeArea(
     'subPathExpr picks a folder of the volume',
     async (lab) => {
@@ -489,8 +489,8 @@ const otherChecks: readonly Behaviour[] = [
 export const volumes: readonly Behaviour[] = [
   ...perKind,
   ...downwardApiChecks,
-  ...emptyDirs,
+  ...emptyDirChecks,
   ...subPaths,
-  ...expressions,
+  ...subPathExprChecks,
   ...otherChecks,
 ];

@@ -35,14 +35,14 @@ export interface Application {
   readonly objects: readonly KubeObject[];
 }
 
-const folder = fileURLToPath(new URL('../../../failover/corpus', import.meta.url));
-const readCorpusFile = (...path: string[]) => readFileSync(join(folder, ...path), 'utf8');
+const corpusFolder = fileURLToPath(new URL('../../../failover/corpus', import.meta.url));
+const readCorpusFile = (...path: string[]) => readFileSync(join(corpusFolder, ...path), 'utf8');
 const programs = (...names: string[]) => names.map((name) => [name, readCorpusFile('programs', name)] as const);
 const baseApplications: Readonly<Record<string, { tiers?: string[]; patch?: Patch }>> = parse(readCorpusFile('bases.yaml'), {
   merge: true,
 });
 
-export const mistakes: readonly Mistake[] = readdirSync(join(folder, 'mistakes')).flatMap((file) =>
+export const mistakes: readonly Mistake[] = readdirSync(join(corpusFolder, 'mistakes')).flatMap((file) =>
   Object.entries<Omit<Mistake, 'name'>>(parse(readCorpusFile('mistakes', file))).map(([name, entry]) => ({
     name,
     ...entry,

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { renderApplication, mistakes, writeScenario } from './corpus.js';
 
-const [folder, ...applicationNames] = process.argv.slice(2);
-if (folder === undefined) throw new Error('usage: render-main.js FOLDER [NAME...]');
+const [outputFolder, ...applicationNames] = process.argv.slice(2);
+if (outputFolder === undefined) throw new Error('usage: render-main.js FOLDER [NAME...]');
 for (const name of applicationNames.length > 0 ? applicationNames : new Set(mistakes.flatMap(({ name, twin }) => [name, twin])))
-  process.stdout.write(`${writeScenario(renderApplication(name), join(folder, name))}\n`);
+  process.stdout.write(`${writeScenario(renderApplication(name), join(outputFolder, name))}\n`);

@@ -26,8 +26,8 @@ const identity = /\.(kind|namespace|name|type|user|verb|resource)$/;
  * conflict.
  */
 const spanDetails = /\.(attributes|links\[\]|error)/;
-const finding = /\.(works|state|kind|type|field|new|user|isInferred)$/;
-const fault = /\.(kind|target|state|skewMs|reason)$/;
+const findingFields = /\.(works|state|kind|type|field|new|user|isInferred)$/;
+const faultFields = /\.(kind|target|state|skewMs|reason)$/;
 const verdictDetails = /\.(waitingFor\[\]|linearizable)/;
 const incidentDetails =
   /\.(gaps|open|notes|overlapping|caveats|incomplete)\[\]|\.(wait|rule|traceId|earliestMs|latestMs)$/;
@@ -65,8 +65,8 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   { line: 'why service/web -o json', values: /\.(works|state)$/, repeatUntil: /"works": true/ },
   { line: 'why web -o json', values: /\.(node|outcome|name)$/ },
   { line: 'why web --to service/web:8080 -o json', values: /\.(open|from|to|port)$/ },
-  { line: 'why deployment/broken -o json', values: finding, repeatUntil: /file not found/ },
-  { line: 'why service/absent -o json', values: finding },
+  { line: 'why deployment/broken -o json', values: findingFields, repeatUntil: /file not found/ },
+  { line: 'why service/absent -o json', values: findingFields },
   { line: 'trace service/web -o json', values: /^\.revisions.*\.(type|user)$/, skip: spanDetails },
   { line: 'trace service/absent' },
   {
@@ -84,9 +84,9 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   },
   { line: 'incidents -o json', skip: incidentDetails, repeatUntil: /broken/ },
   { line: 'incidents 999' },
-  { line: 'chaos inject clock dns-0 --skew 1s --reason test -o json', once: true, values: fault },
-  { line: 'chaos list -o json', values: fault },
-  { line: 'chaos heal -o json', once: true, values: fault },
+  { line: 'chaos inject clock dns-0 --skew 1s --reason test -o json', once: true, values: faultFields },
+  { line: 'chaos list -o json', values: faultFields },
+  { line: 'chaos heal -o json', once: true, values: faultFields },
   { line: 'chaos inject kill dns-0 -o json', once: true, values: /\.(kind|target)$/ },
   {
     line: 'incidents last -o json',

@@ -50,7 +50,7 @@ const componentNames = [
  * Lists the public interface of a built checkout (commands, flags, defaults and exports) as facts, without
  * starting a cluster. Compatibility tests compare them with the facts of earlier releases.
  */
-export async function declaredFacts(checkout: string): Promise<Facts> {
+export async function collectDeclaredFacts(checkout: string): Promise<Facts> {
   const { createProgram } = await importFrom(checkout, 'cli/dist/src/program.js');
   const host = {
     version: '0',
@@ -69,11 +69,11 @@ export async function declaredFacts(checkout: string): Promise<Facts> {
     ...(await scenarioFacts(checkout)),
   };
   for (const component of componentNames) {
-    const help = await mustRun(process.execPath, [join(checkout, `dist/${component}.mjs`), '--help']);
+    const helpText = await mustRun(process.execPath, [join(checkout, `dist/${component}.mjs`), '--help']);
     facts[`dist/${component}.mjs`] = [
-      ...(help.match(/(?<=^ {2})--[\w-]+/gm) ?? []),
+      ...(helpText.match(/(?<=^ {2})--[\w-]+/gm) ?? []),
       ...Array.from(
-        help.matchAll(/^ {2}(--[\w-]+) .*\(default ([^\s/]+)\)$/gm),
+        helpText.matchAll(/^ {2}(--[\w-]+) .*\(default ([^\s/]+)\)$/gm),
         ([, flag, value]) => `${flag} defaults to ${value}`,
       ),
     ];

@@ -10,7 +10,7 @@ import { root } from '../cluster.js';
  */
 export type Facts = Record<string, readonly string[]>;
 
-export const fixtures: string = join(root, 'e2e/fixtures/compatibility');
+export const fixturesFolder: string = join(root, 'e2e/fixtures/compatibility');
 
 /**
  * Numbers in this range are recorded as epoch milliseconds, so that a change to seconds or to a duration is
@@ -24,7 +24,7 @@ export function importFrom(checkout: string, path: string) {
 }
 
 export function releaseFolders(): string[] {
-  const releases = join(fixtures, 'releases');
+  const releases = join(fixturesFolder, 'releases');
   return readdirSync(releases).map((release) => join(releases, release));
 }
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { type Facts, fixtures, importFrom, jsonFacts } from './facts.js';
+import { type Facts, fixturesFolder, importFrom, jsonFacts } from './facts.js';
 
 /**
  * Describes how a built checkout parses each scenario example in syntax.yaml, including the defaults.
@@ -11,7 +11,7 @@ export async function scenarioFacts(checkout: string): Promise<Facts> {
   const { readFailoverTest } = await importFrom(checkout, 'cli/dist/src/features/failover/file/read.js');
   const { createRealWorld } = await importFrom(checkout, 'packages/world/dist/src/index.js');
   const { disk } = createRealWorld({ host: 'test' });
-  const path = join(fixtures, 'syntax.yaml');
+  const path = join(fixturesFolder, 'syntax.yaml');
   const parseExample = (example: object) => readFailoverTest(disk, { path, text: stringify(example) });
   const { tests, steps }: Record<'tests' | 'steps', object[]> = parse(readFileSync(path, 'utf8'));
   const schema = JSON.parse(readFileSync(join(checkout, 'examples/failover/scenario.schema.json'), 'utf8'));

@@ -10,7 +10,7 @@ import { type TestCluster, testCluster } from '../cluster.js';
 import { run, sleep } from '../run.js';
 import { untilSubnetIsFree } from '../turns.js';
 import type { CompatibilityCall } from './calls.js';
-import { fixtures, jsonFacts, lostFacts } from './facts.js';
+import { fixturesFolder, jsonFacts, lostFacts } from './facts.js';
 
 const port = 28_343;
 const settleMs = 30_000;
@@ -24,8 +24,8 @@ interface Output {
 
 export interface Session {
   readonly cluster: TestCluster;
-  /** Makes a call. A read is repeated for a limited time until it has the `expected` facts. */
-  observe(call: CompatibilityCall, expected?: readonly string[]): Promise<string[]>;
+  /** Makes a call. A read is repeated for a limited time until it has the `expectedFacts` facts. */
+  observe(call: CompatibilityCall, expectedFacts?: readonly string[]): Promise<string[]>;
 }
 
 /** Runs `work` with a small cluster that is started from the build in `checkout`. */
@@ -35,15 +35,15 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
     await untilSubnetIsFree(port);
     withoutDockerHub(cluster.dataDirectory);
     const flags = `--detach --port ${port} --runtime process --dns-upstream none --until-exit-of ${process.pid}`;
-    await cluster.kubelab('up', ...flags.split(' '), '--config', join(fixtures, 'cluster.yaml'));
+    await cluster.kubelab('up', ...flags.split(' '), '--config', join(fixturesFolder, 'cluster.yaml'));
     const requestRoute = await signIn(cluster);
     const runCommand = async ({ line }: CompatibilityCall) => {
       const args = line.split(' ').map((word) => word.replace('DATA', cluster.dataDirectory));
       const program = [join(checkout, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
       const { code, stdout } = await run(process.execPath, [...program, ...args], {
-        cwd: fixtures,
+        cwd: fixturesFolder,
         // Under npm, the CLI resolves paths against this variable.
-        env: { INIT_CWD: fixtures },
+        env: { INIT_CWD: fixturesFolder },
         timeoutMs: 120_000,
       });
       return { outcome: `exit code ${code}`, text: stdout, isJson: line.endsWith('-o json') };
@@ -54,17 +54,17 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
       const text = await readFile(call.line.replace('DATA', cluster.dataDirectory), 'utf8');
       return { outcome: 'exists', text, isJson: call.line.endsWith('.json') };
     };
-    const observe: Session['observe'] = async (call, expected) => {
+    const observe: Session['observe'] = async (call, expectedFacts) => {
       const deadlineMs = performance.now() + settleMs;
       for (;;) {
         const { outcome, text, isJson } = await perform(call);
         const fieldFacts = isJson ? jsonFacts(parseOutput(text), call) : [];
         const printed = [...new Set(call.prints && text.match(call.prints))].sort();
         const facts = [outcome, ...fieldFacts, ...printed.map((match) => `prints ${match}`)];
-        const isSettled = (call.repeatUntil?.test(text) ?? true) && lostFacts(expected, facts).length === 0;
+        const isSettled = (call.repeatUntil?.test(text) ?? true) && lostFacts(expectedFacts, facts).length === 0;
         if (isSettled || call.once) return facts;
         if (performance.now() > deadlineMs) {
-          if (expected === undefined) throw new Error(`'${call.line}' never printed ${call.repeatUntil}:\n${text}`);
+          if (expectedFacts === undefined) throw new Error(`'${call.line}' never printed ${call.repeatUntil}:\n${text}`);
           return facts;
         }
         await sleep(retryMs);

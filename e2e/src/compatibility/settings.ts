@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { type Facts, fixtures, importFrom } from './facts.js';
+import { type Facts, fixturesFolder, importFrom } from './facts.js';
 
 /**
  * Returns the defaults of `up`, the environment variables and the Compose names of a built checkout, which
@@ -10,7 +10,7 @@ import { type Facts, fixtures, importFrom } from './facts.js';
 export async function settingFacts(checkout: string): Promise<Facts> {
   return {
     'defaults of up': await upDefaults(checkout),
-    'environment variables': documentedVariables(checkout),
+    'environment variables': findPublicVariables(checkout),
     'docker-compose.yml': composeFacts(readFileSync(join(checkout, 'docker-compose.yml'), 'utf8')),
   };
 }
@@ -23,7 +23,7 @@ async function upDefaults(checkout: string): Promise<string[]> {
   const { clusterOf } = await importFrom(checkout, 'cli/dist/src/features/lifecycle/up-options.js');
   const { components } = await importFrom(checkout, 'supervisor/dist/src/cluster/topology.js');
   const { createRealWorld } = await importFrom(checkout, 'packages/world/dist/src/index.js');
-  const dataDirectory = join(fixtures, 'absent');
+  const dataDirectory = join(fixturesFolder, 'absent');
   const host = { world: createRealWorld({ host: 'test' }), platform: 'linux', dataDirectory };
   // `prepared` skips the preflight checks of the host.
   const cluster = await clusterOf(host, dataDirectory, { prepared: true }, () => undefined);
@@ -37,7 +37,7 @@ async function upDefaults(checkout: string): Promise<string[]> {
 }
 
 /** A variable is public if the manual names it, and a program or a Compose file uses it. */
-function documentedVariables(checkout: string): string[] {
+function findPublicVariables(checkout: string): string[] {
   const namesIn = (folder: string, filePattern: RegExp, recursive = true): string[] =>
     readdirSync(join(checkout, folder), { recursive, encoding: 'utf8' })
       .filter((file) => filePattern.test(file))

@@ -7,7 +7,7 @@ import { isBrief } from '../brief.js';
 import type { Kubectl } from '../kubectl.js';
 import { until } from '../run.js';
 import { observe, peerArgs } from './peer.js';
-import { type ContractRow, commandOf, hitsNode } from './table.js';
+import { type ContractRow, commandOf, isNodeFault } from './table.js';
 
 export interface FaultCluster {
   readonly kubeconfig: string;
@@ -108,17 +108,17 @@ export async function checkRow(
 ): Promise<void> {
   const { kubectl, kubeconfig } = cluster;
   const pod = row.name;
-  const hosts = await startServer(cluster, pod, node, {
-    hasLiveness: hitsNode(row),
+  const serverIps = await startServer(cluster, pod, node, {
+    hasLiveness: isNodeFault(row),
     hasSidecars: row.probes !== undefined,
   });
   let id = '';
   let injectedAtMs = 0;
-  const [direct, proxied] = await observe(row, {
+  const [directView, proxied] = await observe(row, {
     clientCommand: [
       kubectl.path,
       `--kubeconfig=${kubeconfig}`,
-      ...peerExecArgs('client', 'client', ...hosts.slice(0, row.hitsProxy ? 1 : 2)),
+      ...peerExecArgs('client', 'client', ...serverIps.slice(0, row.hitsProxy ? 1 : 2)),
     ],
     inject: async () => {
       ({ id, injectedAtMs } = await inject(cluster, commandOf(row, { node, pod })));
@@ -139,7 +139,7 @@ export async function checkRow(
       await heal(cluster, id);
     },
   });
-  t.strictSame(direct, row.peer, `${pod}: at the pod's address`);
+  t.strictSame(directView, row.peer, `${pod}: at the pod's address`);
   // A new connection to a Service depends on whether the endpoint has been removed yet.
   if (proxied !== undefined)
     t.strictSame({ ...proxied, fresh: row.peer.fresh }, row.peer, `${pod}: through a Service`);
@@ -170,7 +170,7 @@ async function readStateFromApi(
  * isolation from the API.
  */
 export async function checkMeasuredFaults(t: Test, cluster: FaultCluster): Promise<void> {
-  const hosts = await startServer(cluster, 'measured', 'node-2');
+  const serverIps = await startServer(cluster, 'measured', 'node-2');
   const runPeerIn = async (pod: string, ...args: string[]) =>
     JSON.parse(await cluster.kubectl(...peerExecArgs(pod, ...args)));
   const withFault = async <T>(command: string, work: () => Promise<T>) => {
@@ -179,7 +179,7 @@ export async function checkMeasuredFaults(t: Test, cluster: FaultCluster): Promi
   };
   const measure = (protocol: string) => async () => {
     const results: number[][] = [];
-    for (const host of hosts) results.push(await runPeerIn('client', 'measure', host, protocol));
+    for (const host of serverIps) results.push(await runPeerIn('client', 'measure', host, protocol));
     return results;
   };
   for (const timesMs of await withFault(

@@ -7,14 +7,14 @@ import { observe, peerArgs, startPeer } from './peer.js';
 import type { ContractRow, HostFailure, PeerView } from './table.js';
 
 const nets = { client: '192.0.2', server: '198.51.100' };
-const filter = (rule: string) =>
+const nftRuleCommand = (rule: string) =>
   `nft 'table ip fault { chain c { type filter hook forward priority 0; ${rule}; }; }'`;
 
 const routerCommands: Readonly<Record<NonNullable<HostFailure['router']>, string>> = {
-  dropsAll: filter('drop'),
-  dropsReplies: filter('iifname server drop'),
-  dropsSome: filter('numgen random mod 50 == 0 drop'),
-  resets: filter('tcp flags & psh != 0 reject with tcp reset'),
+  dropsAll: nftRuleCommand('drop'),
+  dropsReplies: nftRuleCommand('iifname server drop'),
+  dropsSome: nftRuleCommand('numgen random mod 50 == 0 drop'),
+  resets: nftRuleCommand('tcp flags & psh != 0 reject with tcp reset'),
   hasNoRoute: `ip route add unreachable ${nets.server}.2`,
 };
 

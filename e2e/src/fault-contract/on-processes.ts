@@ -4,7 +4,7 @@ import type { Test } from 'tap';
 import { isBrief } from '../brief.js';
 import { testCluster, unreplicated } from '../cluster.js';
 import { checkMeasuredFaults, checkRow, startServer } from './on-cluster.js';
-import { type ContractRow, faultContract, hitsNode } from './table.js';
+import { type ContractRow, faultContract, isNodeFault } from './table.js';
 
 interface ClusterOptions {
   readonly port: number;
@@ -31,8 +31,8 @@ export async function checkContract(t: Test, options: ClusterOptions): Promise<v
   const waves = [selectedRows.filter(({ hitsProxy }) => !hitsProxy), selectedRows.filter(({ hitsProxy }) => hitsProxy)];
   // For a pod fault, indexOf returns -1, which selects node-1.
   const nodeOf = (wave: readonly ContractRow[], row: ContractRow) =>
-    `node-${2 + wave.filter(hitsNode).indexOf(row)}`;
-  const nodes = 1 + Math.max(...waves.map((wave) => wave.filter(hitsNode).length));
+    `node-${2 + wave.filter(isNodeFault).indexOf(row)}`;
+  const nodes = 1 + Math.max(...waves.map((wave) => wave.filter(isNodeFault).length));
   const cluster = await startCluster(t, { ...options, nodes });
   await startServer(cluster, 'client', 'node-1');
   for (const wave of waves)

@@ -22,7 +22,7 @@ const observeMs = 16_000;
  * How long the client waits for a connection to recover. Longer than Linux's longest retransmission timeout.
  */
 const recoverMs = 130_000;
-const errors: Readonly<Record<string, Outcome>> = {
+const outcomeByErrorCode: Readonly<Record<string, Outcome>> = {
   ETIMEDOUT: 'timeout',
   ECONNREFUSED: 'refused',
   EHOSTUNREACH: 'unreachable',
@@ -37,7 +37,7 @@ class Connection {
     this.socket = connect({ host, port, noDelay: true });
     this.socket.on('data', () => (this.replies += 1));
     this.socket.on('end', () => (this.closeReason ??= 'closed'));
-    this.socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => (this.closeReason ??= errors[code] ?? 'reset'));
+    this.socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => (this.closeReason ??= outcomeByErrorCode[code] ?? 'reset'));
     this.socket.write('x');
   }
 
@@ -90,11 +90,11 @@ async function runClient(hosts: string[]): Promise<void> {
   const observe = async ({ host, busy, idle }: (typeof connectionPairs)[number]) => {
     await sleep(observeMs / 4);
     busy.replies = 0;
-    const fresh = new Connection(host);
+    const newConnection = new Connection(host);
     await sleep((observeMs * 3) / 4);
-    const stalledState = fresh.socket.connecting ? 'silent' : 'accepted';
+    const stalledState = newConnection.socket.connecting ? 'silent' : 'accepted';
     return {
-      fresh: fresh.state === 'hangs' ? stalledState : fresh.state,
+      fresh: newConnection.state === 'hangs' ? stalledState : newConnection.state,
       busy: busy.state,
       idle: idle.closeReason ?? 'open',
     };

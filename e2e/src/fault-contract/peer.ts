@@ -46,12 +46,12 @@ export async function observe(
     child.stdin.write('injected\n');
     const views: PeerView[] = await readLine().finally(heal);
     child.stdin.write('healed\n');
-    const healed: Outcome[] = await readLine();
+    const healedOutcomes: Outcome[] = await readLine();
     return views.map((view, index) => ({
       ...view,
       // Linux closes the socket of a killed process with a reset if it happens to have unread data.
       ...(peer.busy === 'closed' && view.busy === 'reset' ? { busy: 'closed' } : {}),
-      ...(view.busy === 'hangs' || view.busy === 'works' ? { healed: healed[index] } : {}),
+      ...(view.busy === 'hangs' || view.busy === 'works' ? { healed: healedOutcomes[index] } : {}),
     }));
   } finally {
     child.kill();

@@ -59,8 +59,8 @@ export interface ContractRow {
   readonly hitsProxy?: boolean;
 }
 
-const disconnected: PeerView = { fresh: 'silent', busy: 'hangs', idle: 'timeout', healed: 'works' };
-const frozen: PeerView = { fresh: 'accepted', busy: 'hangs', idle: 'open', healed: 'works' };
+const disconnectedView: PeerView = { fresh: 'silent', busy: 'hangs', idle: 'timeout', healed: 'works' };
+const frozenView: PeerView = { fresh: 'accepted', busy: 'hangs', idle: 'open', healed: 'works' };
 const working: PeerView = { fresh: 'works', busy: 'works', idle: 'open', healed: 'works' };
 
 export const faultContract: readonly ContractRow[] = [
@@ -68,35 +68,35 @@ export const faultContract: readonly ContractRow[] = [
     name: 'power-off',
     command: 'power-off NODE',
     onHosts: { router: 'dropsAll', server: 'SIGKILL', reboots: true },
-    peer: { ...disconnected, healed: 'reset' },
+    peer: { ...disconnectedView, healed: 'reset' },
     api: 'nodeLost',
   },
   {
     name: 'isolate-node',
     command: 'isolate NODE',
     onHosts: { router: 'dropsAll' },
-    peer: disconnected,
+    peer: disconnectedView,
     api: 'nodeLost',
   },
   {
     name: 'partition',
     command: 'partition NODE / node-1,apiserver --whole-node',
     onHosts: { router: 'dropsAll' },
-    peer: disconnected,
+    peer: disconnectedView,
     api: 'nodeLost',
   },
   {
     name: 'one-way',
     command: 'partition NODE / node-1 --whole-node --one-way',
     onHosts: { router: 'dropsReplies' },
-    peer: disconnected,
+    peer: disconnectedView,
     api: 'unchanged',
   },
   {
     name: 'pause-node',
     command: 'pause NODE --whole-node',
     onHosts: { server: 'SIGSTOP' },
-    peer: frozen,
+    peer: frozenView,
     api: 'nodeLost',
     hitsProxy: true,
   },
@@ -112,7 +112,7 @@ export const faultContract: readonly ContractRow[] = [
     name: 'pause-pod',
     command: 'pause pod/POD',
     onHosts: { server: 'SIGSTOP' },
-    peer: frozen,
+    peer: frozenView,
     api: 'notReady',
     probes: ['httpGet', 'grpc', 'exec'],
   },
@@ -127,7 +127,7 @@ export const faultContract: readonly ContractRow[] = [
     name: 'isolate-pod',
     command: 'isolate pod/POD',
     onHosts: { router: 'dropsAll' },
-    peer: disconnected,
+    peer: disconnectedView,
     api: 'notReady',
     probes: ['httpGet', 'grpc', 'tcpSocket'],
   },
@@ -136,7 +136,7 @@ export const faultContract: readonly ContractRow[] = [
     name: 'pod-partition',
     command: 'pod-partition POD CLIENT',
     onHosts: { router: 'dropsAll' },
-    peer: disconnected,
+    peer: disconnectedView,
     api: 'unchanged',
   },
   {
@@ -155,7 +155,7 @@ export const faultContract: readonly ContractRow[] = [
   },
 ];
 
-export const hitsNode = ({ command }: ContractRow): boolean => command.includes('NODE');
+export const isNodeFault = ({ command }: ContractRow): boolean => command.includes('NODE');
 
 export function commandOf(
   { command }: ContractRow,

@@ -132,8 +132,8 @@ export class Comparison {
 async function untilOutputSettles({ output, code }: RunningCommand, waitMsMax: number): Promise<number | 'runs'> {
   for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += quietMs) {
     const previousStdout = output.stdout;
-    const ended = await Promise.race([code, sleep(quietMs)]);
-    if (typeof ended === 'number') return ended;
+    const exitCode = await Promise.race([code, sleep(quietMs)]);
+    if (typeof exitCode === 'number') return exitCode;
     if (previousStdout !== '' && previousStdout === output.stdout) break;
   }
   return 'runs';

@@ -199,21 +199,21 @@ function flagVariants(title: string, flag: string): string[] {
 function lineOf(title: string, flags: readonly string[]): string {
   const [, subject] = verbArguments.find(([verb]) => verb.test(title)) ?? [];
   if (subject === undefined) throw new Error(`the comparison has no arguments for '${title}'`);
-  const has = (pattern: RegExp) => flags.some((flag) => pattern.test(flag));
+  const hasFlag = (pattern: RegExp) => flags.some((flag) => pattern.test(flag));
   const isCanI = title === 'auth can-i';
   const adaptTargets = (targets: string) => {
-    if (has(isCanI ? /^--list$/ : /^--(filename|kustomize|raw)=/)) return '';
+    if (hasFlag(isCanI ? /^--list$/ : /^--(filename|kustomize|raw)=/)) return '';
     if (title === 'expose') return targets;
-    return has(/^--(.*selector=|all$)/) ? targets.replace(/ \S+$/, '') : targets;
+    return hasFlag(/^--(.*selector=|all$)/) ? targets.replace(/ \S+$/, '') : targets;
   };
   const defaultArguments = subject
     .replace(/<(.*)>/, (_all, targets: string) => adaptTargets(targets))
-    .replace(/(--[\w-]+)\S*/g, (whole, name: string) => (has(new RegExp(`^${name}(=|$)`)) ? '' : whole));
+    .replace(/(--[\w-]+)\S*/g, (whole, name: string) => (hasFlag(new RegExp(`^${name}(=|$)`)) ? '' : whole));
   return [title, ...flags, defaultArguments].join(' ').replace(/ +/g, ' ').trim();
 }
 
 /** Throws if a verb or a flag has no entry above. */
-export function flagCases(): Case[] {
+export function generateFlagCases(): Case[] {
   const lines = verbs.flatMap((verb) => {
     const title = titleOf(verb);
     const flags = [...verb.flags, ...commonFlags]

@@ -13,7 +13,7 @@ const workload = (app: string, image?: string) =>
   `selector: { matchLabels: { app: ${app} } }, template: { metadata: { labels: { app: ${app} } }, spec: { ${containersYaml(image)} } }`;
 const availableStatus =
   'status: { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1, conditions: [{ type: Available, status: "True" }] }';
-const deployment = (name: string, extraMetadata = '') =>
+const makeDeployment = (name: string, extraMetadata = '') =>
   objectYaml(
     'apps/v1 Deployment',
     name,
@@ -29,9 +29,9 @@ const revision = (image: string, index: number) =>
   );
 const makePod = (name: string, spec: string, extraMetadata = '') =>
   objectYaml('v1 Pod', name, `spec: { ${containersYaml()}, automountServiceAccountToken: false, ${spec} }`, extraMetadata);
-const evictable = 'nodeName: web, terminationGracePeriodSeconds: 0';
+const evictableSpec = 'nodeName: web, terminationGracePeriodSeconds: 0';
 /** lastTimestamp is far in the future, so that the Event does not expire. */
-const event = (name: string, type: string, day: number, namespace = 'default') =>
+const makeEvent = (name: string, type: string, day: number, namespace = 'default') =>
   objectYaml(
     'v1 Event',
     name,
@@ -97,9 +97,9 @@ export const staticObjects = [
     'spec: { taints: [{ key: old, value: a, effect: NoSchedule }] }, status: { capacity: { cpu: 2, memory: 1Gi } }',
   ),
   objectYaml('v1 Node', 'db', 'spec: { unschedulable: true }'),
-  deployment('web'),
-  deployment('db'),
-  deployment('web', 'namespace: other'),
+  makeDeployment('web'),
+  makeDeployment('db'),
+  makeDeployment('web', 'namespace: other'),
   objectYaml('apps/v1 Deployment', 'paused', `spec: { paused: true, ${workload('paused')} }`),
   ...['first', 'second', 'old'].map(revision),
   objectYaml('apps/v1 DaemonSet', 'agent', `spec: { ${workload('agent')} }`),
@@ -108,8 +108,8 @@ export const staticObjects = [
   objectYaml('batch/v1 Job', 'web', `spec: { ${job} }`),
   makePod('web', 'nodeName: db'),
   makePod('web', 'nodeName: db', 'namespace: other'),
-  makePod('db', `${evictable}, volumes: [{ name: v, emptyDir: {} }]`),
-  makePod('agent', evictable, owner('DaemonSet', 'agent')),
+  makePod('db', `${evictableSpec}, volumes: [{ name: v, emptyDir: {} }]`),
+  makePod('agent', evictableSpec, owner('DaemonSet', 'agent')),
   objectYaml('v1 Service', 'front', 'spec: { selector: { app: web }, ports: [{ port: 80 }] }'),
   objectYaml(
     'networking.k8s.io/v1 Ingress',
@@ -123,9 +123,9 @@ export const staticObjects = [
   ),
   objectYaml('v1 ConfigMap', 'web', 'data: { a-key: old }', 'annotations: { lines: "a\\nb" }'),
   objectYaml('v1 Secret', 'web', 'data: { KEY: b2xk }'),
-  event('web', 'Normal', 1),
-  event('db', 'Warning', 2),
-  event('web', 'Normal', 3, 'other'),
+  makeEvent('web', 'Normal', 1),
+  makeEvent('db', 'Warning', 2),
+  makeEvent('web', 'Normal', 3, 'other'),
   objectYaml(
     `${rbac} Role`,
     'reader',

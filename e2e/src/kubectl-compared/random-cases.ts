@@ -123,10 +123,10 @@ function template(random: Random): string {
   const pickField = () =>
     pickWord(String.raw`.a .a .m .n .s .f .b .odd ['a'] ['n','s'] .k\.e/y ['k\.e/y'] ['k.e/y'] .9`);
   const pickBound = () => pickWord('  0 1 2 3 -1 -2 -4');
-  const filter = () =>
+  const pickFilter = () =>
     `[?(@${pickField()}${pick('', `${pickWord('== == != < <= > >= =')}${pick('', ' ')}${pickWord('1 -2 1.5 1.0 "x" \'x\' "" true @.n x')}`)})]`;
   const subscript = () =>
-    pick('[*]', `[${pickBound()}]`, `[${pickBound()}:${pickBound()}]`, `[::${pickBound()}]`, '[0,2]', filter(), filter());
+    pick('[*]', `[${pickBound()}]`, `[${pickBound()}:${pickBound()}]`, `[::${pickBound()}]`, '[0,2]', pickFilter(), pickFilter());
   const pickPathSteps = () =>
     Array.from({ length: random.int(3) }, () => pick(pickField(), pickField(), subscript())).join('');
   // Go iterates over maps in random order, so `.*` and `..` appear only at the end of a path. There they
@@ -146,7 +146,7 @@ function template(random: Random): string {
   );
 }
 
-function fails(text: string): boolean {
+function templateFails(text: string): boolean {
   try {
     parseJsonPathTemplate(text)({ spec: sample });
     return false;
@@ -162,7 +162,7 @@ function fails(text: string): boolean {
  */
 export function jsonPathCase(random: Random, caseNumber: number): Case {
   const templates = Array.from({ length: 100 }, () => template(random));
-  const commands = [templates.filter((text) => !fails(text)).join('{"\\n"}'), ...templates.filter(fails).slice(0, 4)];
+  const commands = [templates.filter((text) => !templateFails(text)).join('{"\\n"}'), ...templates.filter(templateFails).slice(0, 4)];
   const steps = commands.map((text) => ({
     line: `get widget sample -o 'jsonpath=${text.replaceAll("'", "''")}'`,
   }));

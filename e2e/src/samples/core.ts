@@ -17,7 +17,7 @@ const rbac = 'rbac.authorization.k8s.io';
 const rule = 'apiGroups: [a.io], resources: [things], resourceNames: [a], verbs: [get]';
 const bindingBody = `{roleRef: {apiGroup: ${rbac}, kind: ClusterRole, name: none},
   subjects: [{kind: ServiceAccount, name: a, namespace: a}, {kind: User, apiGroup: ${rbac}, name: a}]}`;
-const event = `reason: Seen, type: Normal, action: Look, reportingInstance: a, eventTime: ${microTime},
+const eventFields = `reason: Seen, type: Normal, action: Look, reportingInstance: a, eventTime: ${microTime},
   series: {count: 2, lastObservedTime: ${microTime}}`;
 const certificateRequest = btoa(`-----BEGIN CERTIFICATE REQUEST-----
 MIGLMD8CAQAwDDEKMAgGA1UEAwwBYTAqMAUGAytlcAMhANxIxuXi4pnLIGXgQNe7
@@ -79,10 +79,10 @@ export const configSamples: readonly Sample[] = [
     kind: 'v1 Event',
     body: '{involvedObject: {kind: Pod, name: a, namespace: NAMESPACE}, reason: Seen, message: a, count: 1}',
   },
-  { kind: 'v1 Event', body: `{involvedObject: {namespace: a}, reportingComponent: a, ${event}}` },
+  { kind: 'v1 Event', body: `{involvedObject: {namespace: a}, reportingComponent: a, ${eventFields}}` },
   {
     kind: 'events.k8s.io/v1 Event',
-    body: `{regarding: {namespace: a}, reportingController: a, note: a, ${event}}`,
+    body: `{regarding: {namespace: a}, reportingController: a, note: a, ${eventFields}}`,
     extraValues: { note: ['b'.repeat(1025)] },
   },
 ];

@@ -57,7 +57,7 @@ export const admissionSamples: readonly Sample[] = [
   },
 ];
 
-const flowControl = 'flowcontrol.apiserver.k8s.io/v1';
+const flowControlApiVersion = 'flowcontrol.apiserver.k8s.io/v1';
 
 export const serverSamples: readonly Sample[] = [
   {
@@ -67,7 +67,7 @@ export const serverSamples: readonly Sample[] = [
     createOnly: true,
   },
   {
-    kind: `${flowControl} FlowSchema`,
+    kind: `${flowControlApiVersion} FlowSchema`,
     body: `{spec: {matchingPrecedence: 5000, priorityLevelConfiguration: {name: none}, distinguisherMethod: {type: ByUser},
         rules: [{subjects: [{kind: User, user: {name: a}}, {kind: Group, group: {name: a}},
             {kind: ServiceAccount, serviceAccount: {namespace: a, name: a}}],
@@ -89,48 +89,48 @@ export const serverSamples: readonly Sample[] = [
     },
   },
   {
-    kind: `${flowControl} PriorityLevelConfiguration`,
+    kind: `${flowControlApiVersion} PriorityLevelConfiguration`,
     body: `{spec: {type: Limited, limited: {nominalConcurrencyShares: 1, lendablePercent: 1, borrowingLimitPercent: 1,
       limitResponse: {type: Queue, queuing: {queues: 16, handSize: 4, queueLengthLimit: 5}}}}}`,
     extraValues: { 'spec.type': ['Exempt'], 'spec.limited.limitResponse.type': ['Reject'] },
   },
 ];
 
-const devices = 'resource.k8s.io/v1';
+const resourceApiVersion = 'resource.k8s.io/v1';
 const selectors = "selectors: [{cel: {expression: 'true'}}]";
 const opaque = 'opaque: {driver: a.io, parameters: {a: b}}';
-const device = 'driver: a.io, pool: a, device: a';
+const deviceFields = 'driver: a.io, pool: a, device: a';
 
 const slice = `{spec: {driver: a.io, nodeName: a, pool: {name: a, generation: 1, resourceSliceCount: 1},
   devices: [{name: a, attributes: {a: {string: a}, b: {version: 1.0.0}}, capacity: {c: {value: 1}}}]}}`;
 
 export const deviceSamples: readonly Sample[] = [
-  { kind: `${devices} DeviceClass`, body: `{spec: {${selectors}, config: [{${opaque}}]}}` },
+  { kind: `${resourceApiVersion} DeviceClass`, body: `{spec: {${selectors}, config: [{${opaque}}]}}` },
   {
-    kind: `${devices} ResourceClaim`,
+    kind: `${resourceApiVersion} ResourceClaim`,
     body: `{spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a, allocationMode: ExactCount, count: 1}},
           {name: b, firstAvailable: [{name: c, deviceClassName: a, allocationMode: All}]}],
         constraints: [{requests: [a], matchAttribute: a.io/b}], config: [{requests: [b/c], ${opaque}}]}},
       status: {allocation: {nodeSelector: ${nodeSelector},
-          devices: {results: [{request: a, ${device}}], config: [{source: FromClass, ${opaque}}]}},
+          devices: {results: [{request: a, ${deviceFields}}], config: [{source: FromClass, ${opaque}}]}},
         reservedFor: [{resource: pods, name: a, uid: a}],
-        devices: [{${device}, networkData: {interfaceName: a, ips: [10.0.0.1/8], hardwareAddress: a}}]}}`,
+        devices: [{${deviceFields}, networkData: {interfaceName: a, ips: [10.0.0.1/8], hardwareAddress: a}}]}}`,
   },
   {
-    kind: `${devices} ResourceClaimTemplate`,
+    kind: `${resourceApiVersion} ResourceClaimTemplate`,
     body: '{spec: {metadata: {labels: {a: b}}, spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a}}]}}}}',
   },
   {
-    kind: `${devices} ResourceClaim`,
+    kind: `${resourceApiVersion} ResourceClaim`,
     body: `{spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a, ${selectors}}}]}}}`,
     only: ['spec.devices.requests.0.exactly.selectors'],
     createOnly: true,
   },
-  { kind: `${devices} ResourceSlice`, body: slice, createOnly: true },
+  { kind: `${resourceApiVersion} ResourceSlice`, body: slice, createOnly: true },
   // Updates cover only some fields: unlike kubelab, Kubernetes increments the generation when an update sets
   // a disabled field (docs/reference/differences.md).
   {
-    kind: `${devices} ResourceSlice`,
+    kind: `${resourceApiVersion} ResourceSlice`,
     body: slice,
     only: ['spec.driver', 'spec.nodeName', 'spec.pool', 'spec.devices.0.attributes'],
   },

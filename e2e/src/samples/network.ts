@@ -54,7 +54,7 @@ export const networkSamples: readonly Sample[] = [
         hints: {forZones: [{name: a}], forNodes: [{name: a}]}}]}`,
     // Not mutated: Kubernetes drops this field from an update but, unlike kubelab, still increments the
     // generation (docs/reference/differences.md).
-    fixed: ['endpoints.0.deprecatedTopology'],
+    fixedPaths: ['endpoints.0.deprecatedTopology'],
     extraValues: { addressType: ['IPv6', 'FQDN'], 'metadata.labels': [{ a: 'b' }] },
   },
   {

@@ -14,7 +14,7 @@ export interface Sample {
   /** The fields below these paths are not mutated, because another sample covers them. */
   readonly skip?: readonly string[];
   /** These paths are never mutated. */
-  readonly fixed?: readonly string[];
+  readonly fixedPaths?: readonly string[];
   /** Additional values to try in create and update requests, by path. */
   readonly extraValues?: Readonly<Record<string, readonly unknown[]>>;
   /** Tests only create requests. The object is never stored or updated. */

@@ -70,7 +70,7 @@ export const batchSamples: readonly Sample[] = [
     ),
     // kube-apiserver drops the connection for a successPolicy without completions
     // (docs/reference/differences.md).
-    fixed: ['spec.completions'],
+    fixedPaths: ['spec.completions'],
   },
   workload(
     'batch/v1 Job',

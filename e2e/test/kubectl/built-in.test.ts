@@ -10,7 +10,7 @@ import { serverOf, startBuiltInKubectl } from '../../src/built-in-kubectl.js';
 import { root } from '../../src/cluster.js';
 import { embeddedCluster } from '../../src/embedded-cluster.js';
 import { missingKubectl } from '../../src/kubectl.js';
-import { flagCases } from '../../src/kubectl-compared/flag-cases.js';
+import { generateFlagCases } from '../../src/kubectl-compared/flag-cases.js';
 import { until } from '../../src/run.js';
 import { mismatch, parseTranscript, printedLines } from '../../src/transcript.js';
 
@@ -38,22 +38,22 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
   const namespace = 'first-hour';
   await kubectl(`create namespace ${namespace}`);
   const text = readFileSync(join(root, 'e2e/test/kubectl/transcripts/first-hour.txt'), 'utf8');
-  for (const { command, expected, eventually, lineNumber } of parseTranscript(text)) {
+  for (const { command, expectedLines, shouldRetry, lineNumber } of parseTranscript(text)) {
     const [commandLine = '', heredoc] = command.replaceAll('$NS', namespace).split(/ <<<| <<END\n/);
     const args = (commandLine.match(/'[^']*'|\S+/g) ?? []).slice(1).map((word) => word.replaceAll("'", ''));
     const input = `${heredoc?.replace(/^'|'$|\nEND$/g, '') ?? ''}\n`;
     let printed: string[] = [];
     const outputMatches = async () => {
       printed = await startKubectl(['-n', namespace, ...args], { input }).printed;
-      return mismatch(expected, printed, namespace) === undefined;
+      return mismatch(expectedLines, printed, namespace) === undefined;
     };
-    if (eventually) await waitFor(command, outputMatches);
+    if (shouldRetry) await waitFor(command, outputMatches);
     else if (await outputMatches()) t.pass(commandLine);
     else
       t.equal(
         printed.join('\n'),
-        expected.join('\n'),
-        `first-hour.txt:${lineNumber} ${commandLine} (${mismatch(expected, printed, namespace)})`,
+        expectedLines.join('\n'),
+        `first-hour.txt:${lineNumber} ${commandLine} (${mismatch(expectedLines, printed, namespace)})`,
       );
   }
 });
@@ -74,11 +74,11 @@ t.test('watches and logs are followed, and exec gives a terminal', async (t) => 
   const logs = startInNamespace('logs', '-f', 'talk');
   await logs.shows(/first/);
   t.match((await startInNamespace('exec', '-it', 'talk', '--', 'tty').printed).join(), /\/dev\/pts\/\d/);
-  const gone = startInNamespace('wait', '--for=delete', 'pod/talk');
+  const deletionWait = startInNamespace('wait', '--for=delete', 'pod/talk');
   writeFileSync(join(cluster.directory, 'go'), '');
   t.strictSame(await logs.printed, ['first', 'second']);
   await startInNamespace('delete', 'pod', 'talk').printed;
-  t.strictSame(await gone.printed, ['pod/talk condition met']);
+  t.strictSame(await deletionWait.printed, ['pod/talk condition met']);
 });
 
 t.test('manifests are read from files and directories, and custom resources work', async (t) => {
@@ -173,7 +173,7 @@ t.test('apply skips other files in a manifest directory, and files over 64 MiB a
 });
 
 t.test('comparison test cases can be generated for every verb and flag', async (t) => {
-  t.ok(flagCases().some(({ name }) => name.startsWith('delete --filename=two.yaml --selector=app=web')));
+  t.ok(generateFlagCases().some(({ name }) => name.startsWith('delete --filename=two.yaml --selector=app=web')));
 });
 
 t.test('unsupported commands and flags are reported, with how to get the real kubectl', async (t) => {

@@ -5,25 +5,25 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { fetchFromCondaForge } from '../../src/foreign-clients.js';
 import { Comparison } from '../../src/kubectl-compared/comparison.js';
-import { flagCases } from '../../src/kubectl-compared/flag-cases.js';
+import { generateFlagCases } from '../../src/kubectl-compared/flag-cases.js';
 import { listedCases } from '../../src/kubectl-compared/listed-cases.js';
 import { generateApplyCase, jsonPathCase } from '../../src/kubectl-compared/random-cases.js';
 import { kubernetesVersion } from '../../src/kubernetes.js';
 
 const { KUBELAB_KUBECTL_CASES: caseFilter, KUBELAB_SEED: seed = '1' } = process.env;
 const { random } = createSimulation({ seed: Number(seed) });
-const generated = Array.from({ length: 30 }, (_, index) => [
+const randomCases = Array.from({ length: 30 }, (_, index) => [
   generateApplyCase(random, index),
   jsonPathCase(random, index),
 ]).flat();
-const commandCases = [...listedCases, ...flagCases()];
+const commandCases = [...listedCases, ...generateFlagCases()];
 /** The sample omits these cases, because they need a second cluster or spend time waiting. */
 const isSlow =
   /^(logs|exec|attach|top|wait|rollout status|describe \w+$)|--(watch|watch-only|wait|attach|stdin)( |$)/;
 const cases =
   caseFilter === undefined
-    ? [...generated.slice(1, 3), ...commandCases.filter(({ name }) => !isSlow.test(name) && random.int(50) === 0)]
-    : [...generated, ...commandCases].filter(
+    ? [...randomCases.slice(1, 3), ...commandCases.filter(({ name }) => !isSlow.test(name) && random.int(50) === 0)]
+    : [...randomCases, ...commandCases].filter(
         ({ name }) => caseFilter === 'all' || new RegExp(caseFilter).test(name),
       );
 

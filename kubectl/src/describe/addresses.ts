@@ -46,7 +46,7 @@ export function describeEndpoints({ metadata, subsets = [] }: Endpoints): Lines 
 }
 
 export function describeEndpointSlice({ metadata, addressType, ports, endpoints }: EndpointSlice): Lines {
-  const entries = (endpoints ?? []).map(({ addresses, conditions, hostname, targetRef, nodeName, zone }) => [
+  const endpointLines = (endpoints ?? []).map(({ addresses, conditions, hostname, targetRef, nodeName, zone }) => [
     `- Addresses:\t${addresses.join(', ')}`,
     indented([
       section('Conditions', [`Ready:\t${conditions?.ready ?? unset}`]),
@@ -61,7 +61,7 @@ export function describeEndpointSlice({ metadata, addressType, ports, endpoints 
     labelLines(metadata),
     `AddressType:\t${addressType}`,
     ports?.length ? portTable(ports) : `Ports: ${unset}`,
-    entries.length > 0 ? section('Endpoints', entries) : `Endpoints: ${none}`,
+    endpointLines.length > 0 ? section('Endpoints', endpointLines) : `Endpoints: ${none}`,
   ];
 }
 

@@ -42,10 +42,10 @@ function metricLine(
   )?.current;
   const field = target?.averageValue === undefined ? 'value' : 'averageValue';
   const currentAndTarget = `${currentValue?.[field] ?? '<unknown>'} / ${target?.[field]}`;
-  const goal = `(target ${field === 'value' ? '' : 'average '}value):\t${currentAndTarget}`;
-  if (external) return `"${external.metric.name}" ${goal}`;
+  const targetText = `(target ${field === 'value' ? '' : 'average '}value):\t${currentAndTarget}`;
+  if (external) return `"${external.metric.name}" ${targetText}`;
   if (object)
-    return `"${object.metric.name}" on ${object.describedObject.kind}/${object.describedObject.name} ${goal}`;
+    return `"${object.metric.name}" on ${object.describedObject.kind}/${object.describedObject.name} ${targetText}`;
   if (pods) return `"${pods.metric.name}" on pods:\t${currentAndTarget}`;
   const subject = `resource ${resource?.name ?? `${containerResource?.name} of container "${containerResource?.container}"`} on pods`;
   if (field === 'averageValue') return `${subject}:\t${currentAndTarget}`;

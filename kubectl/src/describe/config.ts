@@ -15,7 +15,7 @@ import {
 import type { Session } from '../session.js';
 import {
   conditionTable,
-  flat,
+  flattenLines,
   indented,
   type Lines,
   labelLines,
@@ -92,7 +92,7 @@ export async function describeNamespace({ metadata, status }: Namespace, session
     quotas.length === 0 ? '\nNo resource quota.' : ['\nResource Quotas', indented(quotas.map(quotaLines))],
     ranges.length === 0
       ? '\nNo LimitRange resource.'
-      : ['\nResource Limits', flat(limitLines(ranges)).map((line) => ` ${line}`)],
+      : ['\nResource Limits', flattenLines(limitLines(ranges)).map((line) => ` ${line}`)],
   ];
 }
 

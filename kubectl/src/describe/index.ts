@@ -39,55 +39,55 @@ import {
 interface Describer {
   /** Is called only with objects of the resource that this describer is registered for. */
   describe(object: KubeObject, session: Session): Lines | Promise<Lines>;
-  readonly hasEvents: boolean;
+  readonly showsEvents: boolean;
 }
 
 /**
  * The resources that have a dedicated layout. All other resources use `describeAny`, which lists every field.
  */
 const describers = new Map<string, Describer>([
-  ['pods', { describe: describePod, hasEvents: true }],
-  ['deployments.apps', { describe: describeDeployment, hasEvents: true }],
-  ['replicasets.apps', { describe: describeReplicaSet, hasEvents: true }],
-  ['daemonsets.apps', { describe: describeDaemonSet, hasEvents: true }],
-  ['statefulsets.apps', { describe: describeStatefulSet, hasEvents: true }],
-  ['jobs.batch', { describe: describeJob, hasEvents: true }],
-  ['cronjobs.batch', { describe: describeCronJob, hasEvents: true }],
-  ['poddisruptionbudgets.policy', { describe: describeDisruptionBudget, hasEvents: true }],
-  ['ingresses.networking.k8s.io', { describe: describeIngress, hasEvents: true }],
-  ['configmaps', { describe: describeConfigMap, hasEvents: true }],
-  ['secrets', { describe: describeSecret, hasEvents: false }],
-  ['serviceaccounts', { describe: describeServiceAccount, hasEvents: true }],
-  ['namespaces', { describe: describeNamespace, hasEvents: false }],
-  ['nodes', { describe: describeNode, hasEvents: true }],
-  ['services', { describe: describeService, hasEvents: true }],
-  ['persistentvolumeclaims', { describe: describePvc, hasEvents: true }],
-  ['persistentvolumes', { describe: describeVolume, hasEvents: true }],
-  ['storageclasses.storage.k8s.io', { describe: describeStorageClass, hasEvents: true }],
-  ['volumeattributesclasses.storage.k8s.io', { describe: describeAttributesClass, hasEvents: true }],
-  ['csinodes.storage.k8s.io', { describe: describeCsiNode, hasEvents: true }],
-  ['horizontalpodautoscalers.autoscaling', { describe: describeAutoscaler, hasEvents: true }],
-  ['replicationcontrollers', { describe: describeReplicationController, hasEvents: true }],
-  ['endpoints', { describe: describeEndpoints, hasEvents: true }],
-  ['endpointslices.discovery.k8s.io', { describe: describeEndpointSlice, hasEvents: true }],
-  ['ingressclasses.networking.k8s.io', { describe: describeIngressClass, hasEvents: true }],
-  ['ipaddresses.networking.k8s.io', { describe: describeIpAddress, hasEvents: true }],
-  ['servicecidrs.networking.k8s.io', { describe: describeServiceCidr, hasEvents: true }],
-  ['priorityclasses.scheduling.k8s.io', { describe: describePriorityClass, hasEvents: true }],
-  ['certificatesigningrequests.certificates.k8s.io', { describe: describeSigningRequest, hasEvents: true }],
-  ['limitranges', { describe: describeLimitRange, hasEvents: false }],
-  ['resourcequotas', { describe: describeQuota, hasEvents: false }],
-  ['networkpolicies.networking.k8s.io', { describe: describeNetworkPolicy, hasEvents: false }],
-  ['roles.rbac.authorization.k8s.io', { describe: describeRole, hasEvents: false }],
-  ['clusterroles.rbac.authorization.k8s.io', { describe: describeRole, hasEvents: false }],
-  ['rolebindings.rbac.authorization.k8s.io', { describe: describeBinding, hasEvents: false }],
-  ['clusterrolebindings.rbac.authorization.k8s.io', { describe: describeBinding, hasEvents: false }],
+  ['pods', { describe: describePod, showsEvents: true }],
+  ['deployments.apps', { describe: describeDeployment, showsEvents: true }],
+  ['replicasets.apps', { describe: describeReplicaSet, showsEvents: true }],
+  ['daemonsets.apps', { describe: describeDaemonSet, showsEvents: true }],
+  ['statefulsets.apps', { describe: describeStatefulSet, showsEvents: true }],
+  ['jobs.batch', { describe: describeJob, showsEvents: true }],
+  ['cronjobs.batch', { describe: describeCronJob, showsEvents: true }],
+  ['poddisruptionbudgets.policy', { describe: describeDisruptionBudget, showsEvents: true }],
+  ['ingresses.networking.k8s.io', { describe: describeIngress, showsEvents: true }],
+  ['configmaps', { describe: describeConfigMap, showsEvents: true }],
+  ['secrets', { describe: describeSecret, showsEvents: false }],
+  ['serviceaccounts', { describe: describeServiceAccount, showsEvents: true }],
+  ['namespaces', { describe: describeNamespace, showsEvents: false }],
+  ['nodes', { describe: describeNode, showsEvents: true }],
+  ['services', { describe: describeService, showsEvents: true }],
+  ['persistentvolumeclaims', { describe: describePvc, showsEvents: true }],
+  ['persistentvolumes', { describe: describeVolume, showsEvents: true }],
+  ['storageclasses.storage.k8s.io', { describe: describeStorageClass, showsEvents: true }],
+  ['volumeattributesclasses.storage.k8s.io', { describe: describeAttributesClass, showsEvents: true }],
+  ['csinodes.storage.k8s.io', { describe: describeCsiNode, showsEvents: true }],
+  ['horizontalpodautoscalers.autoscaling', { describe: describeAutoscaler, showsEvents: true }],
+  ['replicationcontrollers', { describe: describeReplicationController, showsEvents: true }],
+  ['endpoints', { describe: describeEndpoints, showsEvents: true }],
+  ['endpointslices.discovery.k8s.io', { describe: describeEndpointSlice, showsEvents: true }],
+  ['ingressclasses.networking.k8s.io', { describe: describeIngressClass, showsEvents: true }],
+  ['ipaddresses.networking.k8s.io', { describe: describeIpAddress, showsEvents: true }],
+  ['servicecidrs.networking.k8s.io', { describe: describeServiceCidr, showsEvents: true }],
+  ['priorityclasses.scheduling.k8s.io', { describe: describePriorityClass, showsEvents: true }],
+  ['certificatesigningrequests.certificates.k8s.io', { describe: describeSigningRequest, showsEvents: true }],
+  ['limitranges', { describe: describeLimitRange, showsEvents: false }],
+  ['resourcequotas', { describe: describeQuota, showsEvents: false }],
+  ['networkpolicies.networking.k8s.io', { describe: describeNetworkPolicy, showsEvents: false }],
+  ['roles.rbac.authorization.k8s.io', { describe: describeRole, showsEvents: false }],
+  ['clusterroles.rbac.authorization.k8s.io', { describe: describeRole, showsEvents: false }],
+  ['rolebindings.rbac.authorization.k8s.io', { describe: describeBinding, showsEvents: false }],
+  ['clusterrolebindings.rbac.authorization.k8s.io', { describe: describeBinding, showsEvents: false }],
 ]);
 
 /** Returns the lines that `kubectl describe` prints for an object, including its Events. */
-export async function descriptionOf(session: Session, { kind, object }: ObjectWithKind): Promise<string[]> {
-  const describer = describers.get(qualifiedResource(kind)) ?? { describe: describeAny, hasEvents: true };
-  if (!describer.hasEvents || !session.args.has('show-events', true))
+export async function describeObject(session: Session, { kind, object }: ObjectWithKind): Promise<string[]> {
+  const describer = describers.get(qualifiedResource(kind)) ?? { describe: describeAny, showsEvents: true };
+  if (!describer.showsEvents || !session.args.isEnabled('show-events', true))
     return alignColumns(await describer.describe(object, session));
   const { namespace, name, uid } = object.metadata;
   // A Node's Events are selected by name, because kubelets write them without the Node's uid.

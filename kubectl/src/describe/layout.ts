@@ -8,18 +8,18 @@ export type Lines = readonly (string | false | undefined | Lines)[];
 
 export const none = '<none>';
 
-export function flat(lines: Lines): string[] {
-  return lines.flatMap((line) => (typeof line === 'object' ? flat(line) : line || []));
+export function flattenLines(lines: Lines): string[] {
+  return lines.flatMap((line) => (typeof line === 'object' ? flattenLines(line) : line || []));
 }
 
-export const indented = (lines: Lines): string[] => flat(lines).map((line) => `  ${line}`);
+export const indented = (lines: Lines): string[] => flattenLines(lines).map((line) => `  ${line}`);
 
 /**
  * Pads tab-terminated cells so that they line up, like Go's tabwriter. A column spans the consecutive lines
  * that have such a cell in that position.
  */
 export function alignColumns(lines: Lines, padding = 2): string[] {
-  const rows = flat(lines)
+  const rows = flattenLines(lines)
     .flatMap((line) => line.split('\n'))
     .map((line) => line.split('\t'));
   const openColumns: { width: number }[] = [];

@@ -27,7 +27,7 @@ import {
 } from './layout.js';
 import { listRelated } from './related.js';
 
-const endpointsShown = 3;
+const shownEndpointsMax = 3;
 
 export async function describeService(
   { metadata, spec = {}, status }: Service,
@@ -81,8 +81,8 @@ function endpointsText(slices: readonly EndpointSlice[], portName: string): stri
       addressType === 'IPv6' ? `[${host}]:${port}` : `${host}:${port}`,
     );
   });
-  const overflowText = readyAddresses.length > endpointsShown ? ` + ${readyAddresses.length - endpointsShown} more...` : '';
-  return readyAddresses.slice(0, endpointsShown).join(',') + overflowText;
+  const overflowText = readyAddresses.length > shownEndpointsMax ? ` + ${readyAddresses.length - shownEndpointsMax} more...` : '';
+  return readyAddresses.slice(0, shownEndpointsMax).join(',') + overflowText;
 }
 
 interface PolicyRule {
@@ -93,7 +93,7 @@ interface PolicyRule {
 
 export function describeNetworkPolicy({ metadata, spec }: NetworkPolicy): Lines {
   const { policyTypes = [], podSelector } = spec ?? {};
-  const direction = (name: 'ingress' | 'egress') => {
+  const directionLines = (name: 'ingress' | 'egress') => {
     if (!policyTypes.some((type) => type.toLowerCase() === name)) return `Not affecting ${name} traffic`;
     const rules = (spec?.[name] ?? []).map((rule, index) => [index > 0 && '----------', ruleLines(rule, name)]);
     return section(
@@ -111,8 +111,8 @@ export function describeNetworkPolicy({ metadata, spec }: NetworkPolicy): Lines 
     labelLines(metadata),
     section('Spec', [
       `PodSelector:     ${selected}`,
-      direction('ingress'),
-      direction('egress'),
+      directionLines('ingress'),
+      directionLines('egress'),
       `Policy Types: ${policyTypes.join(', ')}`,
     ]),
   ];
@@ -157,7 +157,7 @@ export async function describeIngress(
     const endpoints = serviceSlices.length === 0 ? none : endpointsText(serviceSlices, port?.name ?? '');
     return `${service.name}:${backendPort} (${backendService ? endpoints : `<error: services "${service.name}" not found>`})`;
   };
-  const fallback = spec.defaultBackend ? backendText(spec.defaultBackend) : '<default>';
+  const defaultBackendText = spec.defaultBackend ? backendText(spec.defaultBackend) : '<default>';
   const rules = (spec.rules ?? []).flatMap(({ host = '*', http }) =>
     http
       ? [[host, ''], ...http.paths.map(({ path = '', backend }) => ['  ', `${path} `, backendText(backend)])]
@@ -169,14 +169,14 @@ export async function describeIngress(
     `Namespace:\t${namespace}`,
     `Address:\t${status?.loadBalancer?.ingress?.map(({ ip, hostname }) => ip ?? hostname).join(',') ?? ''}`,
     `Ingress Class:\t${spec.ingressClassName ?? none}`,
-    `Default backend:\t${fallback}`,
+    `Default backend:\t${defaultBackendText}`,
     section(
       'TLS',
       (spec.tls ?? []).map(
         ({ secretName, hosts = [] }) => `${secretName ? `${secretName} terminates` : 'SNI routes'} ${hosts}`,
       ),
     ),
-    section('Rules', table(['Host', 'Path', 'Backends'], rules.length > 0 ? rules : [['*', '*', fallback]])),
+    section('Rules', table(['Host', 'Path', 'Backends'], rules.length > 0 ? rules : [['*', '*', defaultBackendText]])),
     annotationLines(metadata),
   ];
 }

@@ -14,7 +14,7 @@ import type { Session } from '../session.js';
 import { containerLines, seccompLines } from './containers.js';
 import {
   controllerLine,
-  flat,
+  flattenLines,
   type Lines,
   labelLines,
   listLines,
@@ -33,7 +33,7 @@ const emptySpec: PodSpec = { containers: [] };
 export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { context }: Session): Lines {
   const { deletionTimestamp, deletionGracePeriodSeconds } = metadata;
   const conditionRows = (status.conditions ?? []).map((condition) => `${condition.type} \t${condition.status} `);
-  const gates = (spec.readinessGates ?? []).map(
+  const readinessGateRows = (spec.readinessGates ?? []).map(
     ({ conditionType }) =>
       `${conditionType} \t${status.conditions?.find(({ type }) => type === conditionType)?.status ?? none} `,
   );
@@ -64,7 +64,7 @@ export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { 
     controllerLine(metadata),
     optional('NominatedNodeName', status.nominatedNodeName),
     containerSections(spec, status, metadata),
-    gates.length > 0 && section('Readiness Gates', ['Type\tStatus', gates]),
+    readinessGateRows.length > 0 && section('Readiness Gates', ['Type\tStatus', readinessGateRows]),
     conditionRows.length > 0 && section('Conditions', ['Type\tStatus', conditionRows]),
     volumeSection(spec),
     optional('QoS Class', status.qosClass),
@@ -75,7 +75,7 @@ export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { 
 
 export function templateLines({ metadata, spec = emptySpec }: PodTemplateSpec = {}): Lines {
   // kubectl indents the names in a template by one space, and their details by two.
-  const nested = flat([containerSections(spec, {}), volumeSection(spec)]).map((line) =>
+  const nested = flattenLines([containerSections(spec, {}), volumeSection(spec)]).map((line) =>
     line.replace(/^ (?= \S)|^ {2}/, ''),
   );
   return section('Pod Template', [
@@ -126,7 +126,7 @@ function spreadLines({ topologySpreadConstraints = [] }: PodSpec): Lines {
 
 function tolerationText({ key = '', value, effect, operator, tolerationSeconds }: Toleration): string {
   const taint = `${key}${value ? `=${value}` : ''}${effect ? `:${effect}` : ''}`;
-  return flat([
+  return flattenLines([
     taint,
     operator === 'Exists' && 'op=Exists',
     tolerationSeconds !== undefined && `for ${tolerationSeconds}s`,

@@ -72,10 +72,10 @@ function subjectLines(request: string): Lines {
 }
 
 export function describeSigningRequest({ metadata, spec, status }: CertificateSigningRequest): Lines {
-  const has = (conditionType: string) => status?.conditions?.some(({ type }) => type === conditionType);
+  const hasCondition = (conditionType: string) => status?.conditions?.some(({ type }) => type === conditionType);
   const states = [
-    ['Denied', 'Approved'].find(has) ?? 'Pending',
-    has('Failed') && 'Failed',
+    ['Denied', 'Approved'].find(hasCondition) ?? 'Pending',
+    hasCondition('Failed') && 'Failed',
     status?.certificate && 'Issued',
   ];
   return [

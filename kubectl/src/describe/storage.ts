@@ -83,7 +83,7 @@ export function describeVolume({ metadata, spec = {}, status }: PersistentVolume
 }
 
 export function describeStorageClass(storageClass: StorageClass): Lines {
-  const { metadata, allowVolumeExpansion: expands, allowedTopologies } = storageClass;
+  const { metadata, allowVolumeExpansion: allowsExpansion, allowedTopologies } = storageClass;
   const isDefault = pairs(metadata.annotations).some((pair) =>
     /^storageclass\..*\/is-default-class=true$/.test(pair),
   );
@@ -93,7 +93,7 @@ export function describeStorageClass(storageClass: StorageClass): Lines {
     `Annotations:\t${pairsText(metadata.annotations)}`,
     `Provisioner:\t${storageClass.provisioner}`,
     `Parameters:\t${pairsText(storageClass.parameters)}`,
-    `AllowVolumeExpansion:\t${{ true: 'True', false: 'False' }[String(expands)] ?? '<unset>'}`,
+    `AllowVolumeExpansion:\t${{ true: 'True', false: 'False' }[String(allowsExpansion)] ?? '<unset>'}`,
     section('MountOptions', storageClass.mountOptions ?? [], none),
     optional('ReclaimPolicy', storageClass.reclaimPolicy),
     optional('VolumeBindingMode', storageClass.volumeBindingMode),

@@ -43,7 +43,7 @@ function printf(format: unknown, ...values: unknown[]): string {
 }
 
 /** The functions that a template of `-o go-template` can call, modelled on Go's text/template. */
-export const functions = new Map(
+export const templateFunctions = new Map(
   Object.entries<(...values: unknown[]) => unknown>({
     true: () => true,
     false: () => false,

@@ -1,5 +1,5 @@
 import { getField, goText, isObject } from '@kubelab/api';
-import { functions, isTrue } from './functions.js';
+import { templateFunctions, isTrue } from './functions.js';
 import {
   type Action,
   templateError,
@@ -21,7 +21,7 @@ const stepsMax = 2_000_000;
  * Parses a template of `-o go-template`. Returns a function that renders the template. Both parsing and
  * rendering can throw KubectlError.
  */
-export function goTemplate(text: string): (value: unknown) => string {
+export function compileGoTemplate(text: string): (value: unknown) => string {
   const template = parseTemplate(text);
   return (value) => {
     const outputParts: string[] = [];
@@ -95,7 +95,7 @@ function evaluateCommand(
       (value, next) => (isTrue(value) === (head === 'and') ? next() : value),
       head === 'and',
     );
-  const templateFunction = typeof head === 'string' ? functions.get(head) : undefined;
+  const templateFunction = typeof head === 'string' ? templateFunctions.get(head) : undefined;
   if (templateFunction !== undefined) return templateFunction(...lazyArgs.map((argument) => argument()));
   const value = typeof head === 'string' ? evaluateWord(head, scope) : evaluatePipeline(head, scope);
   if (lazyArgs.length > 0) throw templateError('only functions take arguments; for a key such as a-b, use index');

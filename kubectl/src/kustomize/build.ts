@@ -6,7 +6,7 @@ import { type Resource, rename, updateNameReferences } from './changes.js';
 import {
   applyPatches,
   type BuildSession,
-  generate,
+  runGenerators,
   type Layer,
   listOf,
   requireKnownKeys,
@@ -39,7 +39,7 @@ const kindOrder = [
 export async function buildKustomization(session: BuildSession, folder: string): Promise<KubeObject[]> {
   const resources = await loadResources(session, folder, []);
   for (const resource of resources)
-    if (resource.needsHash) rename(resource, `${resource.object.metadata.name}-${hashOf(resource.object)}`);
+    if (resource.needsHash) rename(resource, `${resource.object.metadata.name}-${hashSuffixOf(resource.object)}`);
   updateNameReferences(resources);
   const objects = resources.map(({ object }) => object).sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
   if (new Set(objects.map(sortKey)).size < objects.length)
@@ -77,8 +77,8 @@ async function loadResources(session: BuildSession, path: string, visited: strin
         visited,
       )),
     );
-  await generate(layer, 'ConfigMap', settings.configMapGenerator);
-  await generate(layer, 'Secret', settings.secretGenerator);
+  await runGenerators(layer, 'ConfigMap', settings.configMapGenerator);
+  await runGenerators(layer, 'Secret', settings.secretGenerator);
   await applyPatches(
     layer,
     listOf(settings.patchesStrategicMerge).map((name) => ({ path: name })),
@@ -94,7 +94,7 @@ async function loadResources(session: BuildSession, path: string, visited: strin
  * Returns the name suffix of a generated ConfigMap or Secret. As in kustomize, characters that could spell
  * words are replaced.
  */
-function hashOf({ kind, data, type }: KubeObject): string {
+function hashSuffixOf({ kind, data, type }: KubeObject): string {
   const hex = createHash('sha256')
     .update(goJson({ kind, name: '', data, type }))
     .digest('hex');

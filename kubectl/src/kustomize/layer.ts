@@ -51,13 +51,13 @@ export function requireKnownKeys(value: unknown, allowedKeys: string): JsonObjec
   return value;
 }
 
-const entries = (list: unknown, allowedKeys: string) => listOf(list).map((entry) => requireKnownKeys(entry, allowedKeys));
+const parseEntries = (list: unknown, allowedKeys: string) => listOf(list).map((entry) => requireKnownKeys(entry, allowedKeys));
 const hasName = ({ object, previousNames }: Resource, name: unknown) =>
   [object.metadata.name, ...previousNames].includes(String(name));
 
-export async function generate(layer: Layer, kind: 'ConfigMap' | 'Secret', list: unknown): Promise<void> {
+export async function runGenerators(layer: Layer, kind: 'ConfigMap' | 'Secret', list: unknown): Promise<void> {
   const { session, settings, resources, pathOf } = layer;
-  for (const entry of entries(list, 'name namespace literals files envs type options behavior')) {
+  for (const entry of parseEntries(list, 'name namespace literals files envs type options behavior')) {
     const { name, namespace, type = 'Opaque', behavior = 'create' } = entry;
     const pairs = await readData(
       session.context,
@@ -73,16 +73,16 @@ export async function generate(layer: Layer, kind: 'ConfigMap' | 'Secret', list:
     const textData = Object.fromEntries(pairs.map(([key, bytes]) => [key, Buffer.from(bytes).toString()]));
     if (pairs.length === 0 || (kind === 'ConfigMap' && Object.values(textData).join().includes('\ufffd')))
       throw new RefusedError('a generator without data, or a ConfigMap with binary data');
-    const existing = resources.find((other) => other.object.kind === kind && hasName(other, name));
-    if ((existing === undefined) !== (behavior === 'create'))
+    const existingResource = resources.find((other) => other.object.kind === kind && hasName(other, name));
+    if ((existingResource === undefined) !== (behavior === 'create'))
       throw new KubectlError(`the behavior ${behavior} does not fit ${kind} ${name}`);
     const metadata = { name: String(name), ...(typeof namespace === 'string' && { namespace }) };
-    const resource: Resource = existing ?? {
+    const resource: Resource = existingResource ?? {
       object: { apiVersion: 'v1', kind, metadata, ...(kind === 'Secret' && { type }) },
       previousNames: [],
       needsHash: true,
     };
-    if (existing === undefined) resources.push(resource);
+    if (existingResource === undefined) resources.push(resource);
     if (behavior === 'replace') resource.object.data = {};
     mergeAt(resource.object, 'data', kind === 'Secret' ? wrapBase64(toBase64Data(pairs)) : textData);
     applyOptions(resource, [settings.generatorOptions, entry.options].filter(Boolean));
@@ -100,7 +100,7 @@ function wrapBase64(data: Record<string, string> = {}): JsonObject {
 }
 
 function applyOptions(resource: Resource, list: unknown): void {
-  for (const { disableNameSuffixHash, ...maps } of entries(
+  for (const { disableNameSuffixHash, ...maps } of parseEntries(
     list,
     'disableNameSuffixHash labels annotations',
   )) {
@@ -110,7 +110,7 @@ function applyOptions(resource: Resource, list: unknown): void {
 }
 
 export async function applyPatches({ session, resources, pathOf }: Layer, list: unknown): Promise<void> {
-  for (const { path, patch, target } of entries(list, 'path patch target')) {
+  for (const { path, patch, target } of parseEntries(list, 'path patch target')) {
     const text = path === undefined ? String(patch) : await readText(session.context, pathOf(path));
     for (const patchDocument of text
       .split(/^---\s*$/m)
@@ -150,7 +150,7 @@ function patchResource(resource: Resource, patchDocument: unknown): void {
 
 export function setMetadata({ settings, resources }: Layer): void {
   const { namespace, namePrefix = '', nameSuffix = '', commonLabels, commonAnnotations } = settings;
-  const labels = entries(settings.labels, 'pairs includeSelectors includeTemplates');
+  const labels = parseEntries(settings.labels, 'pairs includeSelectors includeTemplates');
   if (commonLabels) labels.push({ pairs: commonLabels, includeSelectors: true });
   for (const field of [
     'namespace',
@@ -172,13 +172,13 @@ export function setMetadata({ settings, resources }: Layer): void {
 }
 
 export function setReplicasAndImages({ settings, resources }: Layer): void {
-  for (const { name, count } of entries(settings.replicas, 'name count')) {
+  for (const { name, count } of parseEntries(settings.replicas, 'name count')) {
     const matchingResources = resources.filter(
       (other) => /^(Deployment|StatefulSet|Replica)/.test(other.object.kind) && hasName(other, name),
     );
     if (matchingResources.length === 0) throw new KubectlError(`no object with replicas has the name ${name}`);
     for (const { object } of matchingResources) mergeAt(object, 'spec', { replicas: count });
   }
-  for (const entry of entries(settings.images, 'name newName newTag digest'))
+  for (const entry of parseEntries(settings.images, 'name newName newTag digest'))
     for (const { object } of resources) setImage(object, entry);
 }

@@ -27,7 +27,7 @@ export const apiResources: Verb = {
     const kinds = preferredVersions(await servedKinds(session))
       .filter(({ group }) => group === (args.allValues('api-group').at(-1) ?? group))
       .filter(
-        ({ namespaced }) => args.text('namespaced') === undefined || namespaced === args.has('namespaced'),
+        ({ namespaced }) => args.text('namespaced') === undefined || namespaced === args.isEnabled('namespaced'),
       )
       .filter(({ verbs }) => args.list('verbs').every((verb) => verbs.includes(verb)))
       .sort((a, b) => Number(sortKey(a) > sortKey(b)) - Number(sortKey(a) < sortKey(b)));

@@ -28,9 +28,9 @@ export const apply: Verb = {
   async run(session) {
     const { args } = session;
     requireOnlyFiles(session);
-    if (args.has('force-conflicts') && !args.has('server-side'))
+    if (args.isEnabled('force-conflicts') && !args.isEnabled('server-side'))
       throw new KubectlError('--force-conflicts only works with --server-side');
-    if (session.dryRun === 'client' && args.has('server-side'))
+    if (session.dryRun === 'client' && args.isEnabled('server-side'))
       throw new KubectlError(
         "--dry-run=client doesn't work with --server-side (did you mean --dry-run=server instead?)",
       );
@@ -45,7 +45,7 @@ export const apply: Verb = {
       if (!name && generateName)
         throw new KubectlError(`from ${generateName}: cannot use generate name with apply`);
       requireName(name);
-      const [result, outcome] = await (args.has('server-side')
+      const [result, outcome] = await (args.isEnabled('server-side')
         ? applyOnServer(session, manifest)
         : applyOnClient(session, manifest, file));
       if (result.object.metadata.deletionTimestamp !== undefined && session.dryRun !== 'client')
@@ -97,7 +97,7 @@ async function applyOnServer(
       path,
       query: {
         fieldManager: 'kubectl',
-        force: String(session.args.has('force-conflicts')),
+        force: String(session.args.isEnabled('force-conflicts')),
         fieldValidation: session.fieldValidation,
       },
       headers: { 'content-type': 'application/apply-patch+yaml' },
@@ -137,7 +137,7 @@ async function applyOnClient(
     session.warn(
       `Warning: resource ${kind.resource}/${name} is missing the ${lastAppliedAnnotation} annotation which is required by kubectl apply. kubectl apply should only be used on resources created declaratively by either kubectl create --save-config or kubectl apply. The missing annotation will be patched automatically.`,
     );
-  const { type, patch } = threeWayPatch(kind, { earlier: earlier ?? {}, desired, live }) ?? {};
+  const { type, patch } = threeWayPatch(kind, { original: earlier ?? {}, desired, live }) ?? {};
   if (type === undefined) return [liveTarget, 'unchanged'];
   const action = `applying patch:\n${goJson(patch)}\nto:\n${subject}\nfor: "${file}": error when patching`;
   return [

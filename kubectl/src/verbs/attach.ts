@@ -18,7 +18,7 @@ export const attach: Verb = {
     const hasTty = [...containers, ...ephemeralContainers].some(
       (container) => container.name === containerName && container.tty,
     );
-    if (args.has('tty') && !hasTty)
+    if (args.isEnabled('tty') && !hasTty)
       session.warn(`error: Unable to use a TTY - container ${containerName} did not allocate one`);
     args.add('tty', String(hasTty));
     await attachTo(session, pod, containerName);

@@ -14,7 +14,7 @@ export const canI: Verb = {
   flags: ['-A, --all-namespaces', '--subresource=NAME', '--list', '-q, --quiet'],
   async run(session) {
     const { args } = session;
-    if (args.has('list')) return printRules(session);
+    if (args.isEnabled('list')) return printRules(session);
     const [verb, target, ...extraArgs] = args.positionals;
     if (verb === undefined || target === undefined || extraArgs.length > 0)
       throw new KubectlError('you must specify two arguments: verb resource or verb resource/resourceName.');
@@ -24,10 +24,10 @@ export const canI: Verb = {
     const spec = isNonResourceUrl
       ? { nonResourceAttributes: { verb, path: target } }
       : { resourceAttributes: { verb, ...(await resourceOf(session, target)) } };
-    if (isNonResourceUrl ? !nonResourceVerbs.test(verb) : !resourceVerbs.test(verb) && !args.has('all-namespaces'))
+    if (isNonResourceUrl ? !nonResourceVerbs.test(verb) : !resourceVerbs.test(verb) && !args.isEnabled('all-namespaces'))
       session.warn(`Warning: verb '${verb}' is not a known verb\n`);
     const { allowed, reason, evaluationError } = await review(session, 'SelfSubjectAccessReview', spec);
-    if (!args.has('quiet'))
+    if (!args.isEnabled('quiet'))
       session.print(allowed === true ? 'yes' : ['no', reason, evaluationError].filter(Boolean).join(' - '));
     // An empty error sets exit code 1 without printing a message.
     if (allowed !== true) throw new KubectlError('', { prefix: '' });
@@ -41,10 +41,10 @@ export const whoAmI: Verb = {
   async run(session) {
     const { userInfo } = await review(session, 'SelfSubjectReview', undefined, 'authentication.k8s.io/v1');
     const { username, uid, groups, extra } = isObject(userInfo) ? userInfo : {};
-    const extras = Object.entries(extra ?? {}).map(([key, values]) => [`Extra: ${key}`, values]);
+    const extraRows = Object.entries(extra ?? {}).map(([key, values]) => [`Extra: ${key}`, values]);
     const rows = [
       ...Object.entries({ ATTRIBUTE: 'VALUE', Username: username, UID: uid, Groups: groups }),
-      ...extras.sort(),
+      ...extraRows.sort(),
     ];
     for (const line of columns(rows.filter(([, value]) => value).map((row) => row.map(goText))))
       session.print(line);
@@ -55,7 +55,7 @@ async function resourceOf(session: Session, target: string) {
   const { args } = session;
   const [type = '', name] = target.split('/');
   const kind = type === '*' ? undefined : await resolveKind(session, type);
-  const namespace = args.has('all-namespaces') ? undefined : session.namespace;
+  const namespace = args.isEnabled('all-namespaces') ? undefined : session.namespace;
   if (kind === undefined && !['*', 'users', 'groups'].includes(type))
     session.warn(`Warning: the server doesn't have a resource type '${type}'\n`);
   if (kind?.namespaced === false && namespace !== undefined)
@@ -74,7 +74,7 @@ async function resourceOf(session: Session, target: string) {
 async function printRules(session: Session): Promise<void> {
   const { args } = session;
   if (args.positionals.length > 0) throw new KubectlError('list option must be specified with no arguments');
-  if (args.has('quiet') || args.has('all-namespaces') || args.text('subresource'))
+  if (args.isEnabled('quiet') || args.isEnabled('all-namespaces') || args.text('subresource'))
     throw new KubectlError(
       "list option can't be specified with neither quiet, all-namespaces nor subresource options",
     );

@@ -30,7 +30,7 @@ export const autoscale: Verb = {
         `--max=MAXPODS must be larger or equal to --min=MINPODS, max: ${max}, min: ${min}`,
       );
     const target = parseCpuTarget(session);
-    await session.each(await readSelectedObjects(session), async (workload) => {
+    await session.tryEach(await readSelectedObjects(session), async (workload) => {
       const { apiVersion, kind, metadata } = workload.object;
       if (!(await canScale(session, workload.kind)))
         throw new KubectlError(

@@ -4,7 +4,7 @@ import type { Verb } from '../session.js';
 import { readSelectedObjects } from '../targets.js';
 
 /** Builds `kubectl certificate approve` or `kubectl certificate deny`. */
-const decisionVerb = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): Verb => ({
+const createDecisionVerb = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): Verb => ({
   name: `certificate ${action.toLowerCase()}`,
   usage: 'NAME...',
   flags: [],
@@ -13,7 +13,7 @@ const decisionVerb = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): 
     const csrNames = session.args.positionals.map((word) =>
       word.replace(/^(csr|certificatesigningrequest[\w.]*)\//, ''),
     );
-    await session.each(await readSelectedObjects(session, { objectArgs: ['csr', ...csrNames] }), async (csr) => {
+    await session.tryEach(await readSelectedObjects(session, { objectArgs: ['csr', ...csrNames] }), async (csr) => {
       const { status }: Partial<CertificateSigningRequest> = csr.object;
       const { conditions = [] } = status ?? {};
       const previousDecision = conditions.find((existing) =>
@@ -30,15 +30,15 @@ const decisionVerb = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): 
         message: `This CSR was ${type.toLowerCase()} by kubectl certificate ${action.toLowerCase()}.`,
         lastUpdateTime: timestamp(session.context.clock.nowMs()),
       };
-      const decided = { ...csr.object, status: { ...status, conditions: [...conditions, condition] } };
+      const updatedCsr = { ...csr.object, status: { ...status, conditions: [...conditions, condition] } };
       if (previousDecision === undefined)
-        await session.client.for(csr.kind).put(decided.metadata, 'approval', decided);
+        await session.client.for(csr.kind).put(updatedCsr.metadata, 'approval', updatedCsr);
       session.report(csr, type.toLowerCase());
     });
   },
 });
 
 export const certificateDecisions: readonly Verb[] = [
-  decisionVerb('Approve', 'Approved'),
-  decisionVerb('Deny', 'Denied'),
+  createDecisionVerb('Approve', 'Approved'),
+  createDecisionVerb('Deny', 'Denied'),
 ];

@@ -18,8 +18,8 @@ export const createIngress: Verb = {
     const { args } = session;
     const name = session.newName();
     const rules = args.allValues('rule').map(parseRule);
-    const fallback = args.text('default-backend');
-    if (rules.length === 0 && fallback === undefined)
+    const defaultBackendFlag = args.text('default-backend');
+    if (rules.length === 0 && defaultBackendFlag === undefined)
       throw new KubectlError(
         'not enough information provided: every ingress has to either specify a default-backend (which catches all traffic) or a list of rules (which catch specific paths)',
       );
@@ -40,7 +40,7 @@ export const createIngress: Verb = {
     }));
     const spec = {
       ingressClassName: args.text('class'),
-      defaultBackend: fallback === undefined ? undefined : parseBackend(fallback),
+      defaultBackend: defaultBackendFlag === undefined ? undefined : parseBackend(defaultBackendFlag),
       rules: undefinedIfEmpty(hostRules),
       tls: undefinedIfEmpty(tls),
     };

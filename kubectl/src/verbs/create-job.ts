@@ -16,7 +16,7 @@ export const createJob: Verb = {
       throw new KubectlError('either --image or --from must be specified');
     if (cronJobReference !== undefined && session.args.command.length > 0)
       throw new KubectlError('cannot specify --from and command');
-    const job = cronJobReference === undefined ? { spec: jobSpec(session, 'Never') } : await fromCronJob(session, cronJobReference);
+    const job = cronJobReference === undefined ? { spec: jobSpec(session, 'Never') } : await buildJobFromCronJob(session, cronJobReference);
     await session.createNamed(jobKind, { ...job, status: {} }).catch(rethrowAsFailure('create job:'));
   },
 };
@@ -43,7 +43,7 @@ function jobSpec(session: Session, restartPolicy: string) {
   return { template: { metadata: {}, spec: { containers, restartPolicy } } };
 }
 
-async function fromCronJob(session: Session, cronJobReference: string) {
+async function buildJobFromCronJob(session: Session, cronJobReference: string) {
   const name = /^(?:cronjobs?(?:\.batch)?|cj)\/(.+)$/.exec(cronJobReference)?.[1];
   if (name === undefined) throw new KubectlError('--from must be cronjob/NAME');
   const {

@@ -49,7 +49,7 @@ export const createPriorityClass: Verb = {
       .createNamed(knownKind('scheduling.k8s.io', 'v1', 'PriorityClass'), {
         value: args.integer('value') ?? 0,
         description: args.text('description'),
-        globalDefault: args.has('global-default') || undefined,
+        globalDefault: args.isEnabled('global-default') || undefined,
         preemptionPolicy: args.text('preemption-policy') ?? 'PreemptLowerPriority',
       })
       .catch(rethrowAsFailure('create priorityclass:'));

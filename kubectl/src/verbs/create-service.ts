@@ -3,10 +3,10 @@ import { KubectlError, RefusedError } from '../contract.js';
 import { rethrowAsFailure } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
-const buildServiceVerb = (type: string, flags: readonly string[]): Verb => ({
+const buildServiceVerb = (type: string, extraFlags: readonly string[]): Verb => ({
   name: `create service|svc ${type.toLowerCase()}`,
   usage: type === 'ExternalName' ? 'NAME --external-name=HOST' : 'NAME --tcp=PORT[:TARGET_PORT]',
-  flags: ['--tcp=PORT:TARGET_PORT', ...flags, ...writeFlags],
+  flags: ['--tcp=PORT:TARGET_PORT', ...extraFlags, ...writeFlags],
   async run(session) {
     const { args } = session;
     const name = session.newName();

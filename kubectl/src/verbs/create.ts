@@ -18,7 +18,7 @@ export const create: Verb = {
   run: async (session) => {
     requireOnlyFiles(session);
     const manifestCount = await forEachManifest(session, async (manifest, file) => {
-      const saved = session.args.has('save-config')
+      const saved = session.args.isEnabled('save-config')
         ? withLastApplied(manifest.object)
         : withUpdatedLastApplied(manifest).object;
       const newObject = { ...manifest, object: session.recorded(saved) };

@@ -43,11 +43,11 @@ export const debug: Verb = {
     const { kind, object } = selectedObject;
     if (kind !== podKind && (kind !== nodeKind || args.text('copy-to') || args.text('target')))
       throw new RefusedError(`to debug a ${kind.kind} in this way`);
-    const debugPod = args.text('copy-to') ? createPodCopy : addEphemeralContainer;
+    const startPodDebugging = args.text('copy-to') ? createPodCopy : addEphemeralContainer;
     const [pod, name] = await (kind === podKind
-      ? debugPod(session, object)
+      ? startPodDebugging(session, object)
       : createNodeDebugPod(session, object.metadata.name));
-    if (args.has('attach', args.has('stdin')) && name !== '') await followContainer(session, pod, name);
+    if (args.isEnabled('attach', args.isEnabled('stdin')) && name !== '') await followContainer(session, pod, name);
   },
 };
 
@@ -65,7 +65,7 @@ function validateFlags(session: Session): void {
     session.print(
       `Targeting container "${target}". If you don't see processes from this container it may be because the container runtime doesn't support this feature.`,
     );
-  if (args.has('tty') && !args.has('stdin'))
+  if (args.isEnabled('tty') && !args.isEnabled('stdin'))
     throw new KubectlError('-i/--stdin is required for containers with -t/--tty=true');
   if (profile === 'legacy')
     session.warn(
@@ -82,28 +82,28 @@ function suffix({ context }: Session): string {
   return Array.from(bytes.subarray(0, 5), (byte) => letters[byte % letters.length]).join('');
 }
 
-function debugContainerName(session: Session): string {
+function chooseContainerName(session: Session): string {
   const name = session.args.text('container') ?? `debugger-${suffix(session)}`;
   if (!session.args.text('container')) session.print(`Defaulting debug container name to ${name}.`);
   return name;
 }
 
-function debugContainer({ args }: Session, baseContainer: Container): Container {
+function buildDebugContainer({ args }: Session, baseContainer: Container): Container {
   const privileges = profiles.get(args.text('profile') ?? 'legacy');
   return {
     ...baseContainer,
     image: args.text('image') ?? baseContainer.image ?? args.required('image'),
     ...(args.command.length > 0 && { command: args.command, args: [] }),
-    stdin: args.has('stdin'),
-    tty: args.has('tty'),
+    stdin: args.isEnabled('stdin'),
+    tty: args.isEnabled('tty'),
     ...(privileges && { securityContext: { ...baseContainer.securityContext, ...privileges } }),
   };
 }
 
 async function addEphemeralContainer(session: Session, pod: Pod): Promise<DebugTarget> {
-  const name = debugContainerName(session);
+  const name = chooseContainerName(session);
   const container = {
-    ...debugContainer(session, { name }),
+    ...buildDebugContainer(session, { name }),
     targetContainerName: session.args.text('target'),
   };
   const order = [...(pod.spec?.ephemeralContainers ?? []), container].map((entry) => ({ name: entry.name }));
@@ -134,11 +134,11 @@ async function createPodCopy(session: Session, pod: Pod): Promise<DebugTarget> {
     Object.assign(container, isLegacy || withoutProbes, {
       image: images.get(container.name) ?? images.get('*') ?? container.image,
     });
-  const name = onlySetsImages ? '' : debugContainerName(session);
-  const existing = spec.containers.find((container) => container.name === name);
-  if (existing) Object.assign(existing, debugContainer(session, existing));
-  else if (name !== '') spec.containers.push(debugContainer(session, { name }));
-  if (args.text('share-processes')) spec.shareProcessNamespace = args.has('share-processes');
+  const name = onlySetsImages ? '' : chooseContainerName(session);
+  const existingContainer = spec.containers.find((container) => container.name === name);
+  if (existingContainer) Object.assign(existingContainer, buildDebugContainer(session, existingContainer));
+  else if (name !== '') spec.containers.push(buildDebugContainer(session, { name }));
+  if (args.text('share-processes')) spec.shareProcessNamespace = args.isEnabled('share-processes');
   else if (!isLegacy) spec.shareProcessNamespace ??= true;
   const metadata = {
     name: args.required('copy-to'),
@@ -153,7 +153,7 @@ async function createNodeDebugPod(session: Session, nodeName: string): Promise<D
   const podName = `node-debugger-${nodeName}-${suffix(session)}`;
   session.print(`Creating debugging pod ${podName} with container ${name} on node ${nodeName}.`);
   const volumes = profile === 'netadmin' ? [] : [{ name: 'host-root', hostPath: { path: '/' } }];
-  const container = debugContainer(session, {
+  const container = buildDebugContainer(session, {
     name,
     volumeMounts: volumes.map((volume) => ({ name: volume.name, mountPath: '/host' })),
   });

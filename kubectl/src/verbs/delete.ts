@@ -39,7 +39,7 @@ export const remove: Verb = {
         `invalid cascade value (${cascade}). Must be "background", "foreground", or "orphan"`,
       );
     const hasSelector = (args.text('selector') ?? args.text('field-selector')) !== undefined;
-    if (hasSelector && args.has('all'))
+    if (hasSelector && args.isEnabled('all'))
       throw new KubectlError("setting 'all' parameter but found a non empty selector. ");
     const gracePeriodSeconds = gracePeriodOf(session);
     const targets = await resolveTargets(session, { trustsFiles: true });
@@ -57,13 +57,13 @@ export const remove: Verb = {
           name: metadata.name,
         }));
     if (namedTargets.length === 0 && session.errors.length === 0) session.print('No resources found');
-    if (args.text('namespace') && !args.has('all-namespaces') && namedTargets.some(({ kind }) => !kind.namespaced))
+    if (args.text('namespace') && !args.isEnabled('all-namespaces') && namedTargets.some(({ kind }) => !kind.namespaced))
       session.warn('Warning: deleting cluster-scoped resources, not scoped to the provided namespace');
     await deleteAll(session, namedTargets, {
       propagationPolicy,
       gracePeriodSeconds,
-      ignoresMissing: args.has('ignore-not-found', hasSelector || args.has('all')),
-      waits: args.has('wait', true),
+      ignoresMissing: args.isEnabled('ignore-not-found', hasSelector || args.isEnabled('all')),
+      waits: args.isEnabled('wait', true),
     });
   },
 };
@@ -74,10 +74,10 @@ export const remove: Verb = {
  */
 function gracePeriodOf({ args }: Session): number | undefined {
   const flagSeconds = args.integer('grace-period') ?? -1;
-  if (args.has('now') && flagSeconds !== -1)
+  if (args.isEnabled('now') && flagSeconds !== -1)
     throw new KubectlError('--now and --grace-period cannot be specified together');
-  const seconds = args.has('now') ? 1 : flagSeconds;
-  if (!args.has('force')) return seconds < 0 ? undefined : Math.max(seconds, 1);
+  const seconds = args.isEnabled('now') ? 1 : flagSeconds;
+  if (!args.isEnabled('force')) return seconds < 0 ? undefined : Math.max(seconds, 1);
   if (seconds > 0)
     throw new KubectlError('--force and --grace-period greater than 0 cannot be specified together');
   return 0;

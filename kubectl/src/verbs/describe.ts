@@ -1,4 +1,4 @@
-import { descriptionOf } from '../describe/index.js';
+import { describeObject } from '../describe/index.js';
 import { ignoreNotFound } from '../errors.js';
 import { treeFlags } from '../manifests.js';
 import type { ObjectWithKind, Session, Verb } from '../session.js';
@@ -21,9 +21,9 @@ export const describe: Verb = {
     const prefixMatches = await prefixedObjects(session, targets);
     const objects = prefixMatches.length > 0 ? prefixMatches : await readObjects(session, targets);
     if (objects.length === 0) reportNoResources(session);
-    for (const [index, described] of objects.entries()) {
+    for (const [index, item] of objects.entries()) {
       if (index > 0 && prefixMatches.length === 0) session.print('\n');
-      for (const line of await descriptionOf(session, described)) session.print(line);
+      for (const line of await describeObject(session, item)) session.print(line);
       if (prefixMatches.length > 0) session.print('');
     }
   },

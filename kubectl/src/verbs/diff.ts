@@ -64,7 +64,7 @@ async function diffObject(
   const { [lastAppliedAnnotation]: _record, ...annotations } = object.metadata.annotations ?? {};
   const desired = { ...object, metadata: { ...object.metadata, annotations } };
   const liveTarget = { kind, object: live };
-  const { type, patch } = threeWayPatch(kind, { earlier: lastAppliedOf(liveTarget) ?? {}, desired, live }) ?? {};
+  const { type, patch } = threeWayPatch(kind, { original: lastAppliedOf(liveTarget) ?? {}, desired, live }) ?? {};
   if (type === undefined) return [];
   const merged = (await session.patch(liveTarget, type, patch).catch(when('patching', file))).object;
   return unifiedHunks({

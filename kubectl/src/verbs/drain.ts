@@ -16,20 +16,20 @@ const nameOf = ({ metadata }: Pod) => `${metadata.namespace}/${metadata.name}`;
 /** Pods that stop a drain unless the flag is given. */
 const drainBlockers = [
   {
-    fits: isDaemonSetPod,
+    matches: isDaemonSetPod,
     flag: 'ignore-daemonsets',
     refusal: 'cannot delete DaemonSet-managed Pods (use --ignore-daemonsets to ignore)',
     warning: 'ignoring DaemonSet-managed Pods',
   },
   {
-    fits: (pod: Pod) =>
+    matches: (pod: Pod) =>
       !isDaemonSetPod(pod) && pod.spec?.volumes?.some(({ emptyDir }) => emptyDir !== undefined),
     flag: 'delete-emptydir-data',
     refusal: 'cannot delete Pods with local storage (use --delete-emptydir-data to override)',
     warning: 'deleting Pods with local storage',
   },
   {
-    fits: (pod: Pod) => controllerKindOf(pod) === undefined,
+    matches: (pod: Pod) => controllerKindOf(pod) === undefined,
     flag: 'force',
     refusal: 'cannot delete Pods that declare no controller (use --force to override)',
     warning: 'deleting Pods that declare no controller',
@@ -83,16 +83,16 @@ async function podsToEvict(session: Session, node: string): Promise<{ pods: Pod[
   const [refusals, warnings]: [string[], string[]] = [[], []];
   // Each pod is reported once: under the first flag that it needs and lacks, or else under the last flag that
   // it needs.
-  const flagOf = (pod: Pod) => {
-    const flags = drainBlockers.filter(({ fits }) => !isFinished(pod) && fits(pod)).map(({ flag }) => flag);
-    return flags.find((flag) => !session.args.has(flag)) ?? flags.at(-1);
+  const blockerFlagOf = (pod: Pod) => {
+    const flags = drainBlockers.filter(({ matches }) => !isFinished(pod) && matches(pod)).map(({ flag }) => flag);
+    return flags.find((flag) => !session.args.isEnabled(flag)) ?? flags.at(-1);
   };
   for (const { flag, refusal, warning } of drainBlockers) {
     const podNames = pods
-      .filter((pod) => flagOf(pod) === flag)
+      .filter((pod) => blockerFlagOf(pod) === flag)
       .map(nameOf)
       .join(', ');
-    if (podNames !== '' && session.args.has(flag)) warnings.push(`${warning}: ${podNames}`);
+    if (podNames !== '' && session.args.isEnabled(flag)) warnings.push(`${warning}: ${podNames}`);
     else if (podNames !== '') refusals.push(`${refusal}: ${podNames}`);
   }
   if (refusals.length > 0) return { pods: [], failures: refusals };

@@ -15,7 +15,7 @@ export const edit: Verb = {
   usage: '(TYPE NAME | TYPE/NAME | -f FILE)',
   flags: [fileFlag, '--record'],
   run: async (session) =>
-    session.each(await readSelectedObjects(session, { allowsBareType: true }), (target) =>
+    session.tryEach(await readSelectedObjects(session, { allowsBareType: true }), (target) =>
       editObject(session, target),
     ),
 };
@@ -34,16 +34,16 @@ async function editObject(session: Session, target: ObjectWithKind): Promise<voi
       .join('\n')
       .replace(/^/gm, '# ');
     const saved = await session.context.edit(fileName, `${header}\n${text}`);
-    const edited = saved === undefined ? text : parseFile({ path: fileName, bytes: saved }, withoutHeader);
-    if (saved === undefined || edited === text || edited.trim() === '') {
+    const editedText = saved === undefined ? text : parseFile({ path: fileName, bytes: saved }, withoutHeader);
+    if (saved === undefined || editedText === text || editedText.trim() === '') {
       if (lastError === undefined)
         return session.warn(
-          edited === text ? 'Edit cancelled, no changes made.' : 'Edit cancelled, saved file was empty.',
+          editedText === text ? 'Edit cancelled, no changes made.' : 'Edit cancelled, saved file was empty.',
         );
       session.warn(lastError.text);
       throw new KubectlError('Edit cancelled, no valid changes were saved.');
     }
-    text = edited;
+    text = editedText;
     try {
       const objects = parseFile({ path: fileName, bytes: saved }, parseManifests);
       return await save(session, { ...target, object: original }, objects);
@@ -73,16 +73,16 @@ const withoutHeader = (text: string) => text.replaceAll('\r\n', '\n').replace(/^
 async function save(
   session: Session,
   { kind, object }: ObjectWithKind,
-  [edited, ...extraObjects]: readonly KubeObject[],
+  [editedObject, ...extraObjects]: readonly KubeObject[],
 ): Promise<void> {
   const identity = (candidate: KubeObject) =>
     [candidate.apiVersion, candidate.kind, candidate.metadata.namespace, candidate.metadata.name].join();
-  if (edited === undefined || extraObjects.length > 0 || identity(edited) !== identity(object))
+  if (editedObject === undefined || extraObjects.length > 0 || identity(editedObject) !== identity(object))
     throw new KubectlError(
       'the file must hold one object, with the same apiVersion, kind, namespace and name',
     );
   const { type, patch } =
-    threeWayPatch(kind, { earlier: object, desired: session.recorded(edited), live: object }) ?? {};
+    threeWayPatch(kind, { original: object, desired: session.recorded(editedObject), live: object }) ?? {};
   if (type === undefined) session.report({ kind, object }, 'skipped');
   else session.report(await session.patch({ kind, object }, type, patch, 'Strict'), 'edited');
 }

@@ -13,7 +13,7 @@ export const events: Verb = {
     const { args, context } = session;
     if (args.positionals.length > 0)
       throw new RefusedError('arguments for events, where they have no effect: use --for TYPE/NAME');
-    const namespace = args.has('all-namespaces') ? undefined : session.namespace;
+    const namespace = args.isEnabled('all-namespaces') ? undefined : session.namespace;
     const types = args.list('types').map((type) => type.toLowerCase());
     if (types.some((type) => type !== 'normal' && type !== 'warning'))
       throw new KubectlError('valid --types are Normal or Warning');
@@ -30,7 +30,7 @@ export const events: Verb = {
     };
     const client = session.client.for<Event>(eventKind);
     const { items, resourceVersion } = await client.list(options);
-    if (args.has('watch')) {
+    if (args.isEnabled('watch')) {
       for (const event of items) print([event]);
       for await (const { type, object } of client.watch(
         { ...options, resourceVersion },

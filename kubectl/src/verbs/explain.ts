@@ -41,9 +41,9 @@ export const explain: Verb = {
     session.print(`KIND:       ${kind.kind}\nVERSION:    ${kind.version}\n`);
     if (path.length > 0) session.print(`FIELD: ${path.at(-1)} <${typeText(schemas, field)}>`);
     if (path.length > 0)
-      session.print(field.enum ? `ENUM:\n${wrapAndIndent(enumOf(field).join('\n'))}\n` : '\n');
+      session.print(field.enum ? `ENUM:\n${wrapAndIndent(enumValuesOf(field).join('\n'))}\n` : '\n');
     session.print(`DESCRIPTION:\n${wrapAndIndent(descriptionOf(schemas, field) || '<empty>')}`);
-    const lines = fieldLines(schemas, field, session.args.has('recursive') ? [] : undefined);
+    const lines = fieldLines(schemas, field, session.args.isEnabled('recursive') ? [] : undefined);
     if (lines.length > 0) session.print(['FIELDS:', ...lines].join('\n'));
     session.print('');
   },
@@ -62,7 +62,7 @@ function fieldLines(schemas: Schemas, field: Schema, parents: readonly Schema[] 
     .flatMap(([name, schema]) => [
       `  ${name}\t<${typeText(schemas, schema)}>${required.includes(name) ? ' -required-' : ''}`,
       ...(schema.enum
-        ? [`  enum: ${enumOf(schema).slice(0, 4).join(', ')}${schema.enum.length > 4 ? ', ....' : ''}`]
+        ? [`  enum: ${enumValuesOf(schema).slice(0, 4).join(', ')}${schema.enum.length > 4 ? ', ....' : ''}`]
         : []),
       ...(parents
         ? fieldLines(schemas, schema, [...parents, element]).map((line) => `  ${line}`)
@@ -70,7 +70,7 @@ function fieldLines(schemas: Schemas, field: Schema, parents: readonly Schema[] 
     ]);
 }
 
-const enumOf = (schema: Schema) => (schema.enum ?? []).map((value) => (value === '' ? '""' : value));
+const enumValuesOf = (schema: Schema) => (schema.enum ?? []).map((value) => (value === '' ? '""' : value));
 
 /** The description of a field, followed by that of its type. */
 function descriptionOf(schemas: Schemas, fieldSchema: Schema): string {

@@ -6,7 +6,7 @@ import { podSpecOf, selectorOf } from '../pods.js';
 import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
 import { readSelectedObjects } from '../targets.js';
 
-const exposable = ['Pod', 'Service', 'ReplicationController', 'Deployment', 'ReplicaSet'];
+const exposableKinds = ['Pod', 'Service', 'ReplicationController', 'Deployment', 'ReplicaSet'];
 
 export const expose: Verb = {
   name: 'expose',
@@ -26,12 +26,12 @@ export const expose: Verb = {
     ...writeFlags,
   ],
   run: async (session) =>
-    session.each(
+    session.tryEach(
       await readSelectedObjects(session, { trustsFiles: true, ignoresSelector: true }),
       async (source) => {
         const { args } = session;
         const { kind, metadata } = source.object;
-        if (!exposable.includes(kind))
+        if (!exposableKinds.includes(kind))
           throw new KubectlError(`cannot expose a ${[kind, source.kind.group].filter(Boolean).join('.')}`);
         const flagSelector = parseLabels(args.text('selector'));
         if (!flagSelector && selectorOf(source.object)?.matchExpressions?.length)
@@ -63,19 +63,19 @@ export const expose: Verb = {
 
 function portsOf({ args }: Session, source: ObjectWithKind) {
   const service: Service = source.object;
-  const declared =
+  const declaredPorts =
     source.kind === serviceKind
       ? (service.spec?.ports ?? [])
       : podSpecOf(source).containers.flatMap(({ ports = [] }) =>
           ports.map(({ containerPort: port, protocol }) => ({ port, protocol })),
         );
   const flagPort = args.integer('port');
-  const ports = flagPort === undefined ? [...new Set(declared.map(({ port }) => port))] : [flagPort];
+  const ports = flagPort === undefined ? [...new Set(declaredPorts.map(({ port }) => port))] : [flagPort];
   if (ports.length === 0 && args.text('cluster-ip') !== 'None')
     throw new KubectlError("couldn't find port via --port flag or introspection");
   const targetPortFlag = args.text('target-port');
   return ports.flatMap((port, index) => {
-    const declaredProtocols = declared
+    const declaredProtocols = declaredPorts
       .filter((candidate) => candidate.port === port)
       .map(({ protocol = 'TCP' }) => protocol);
     const protocols =

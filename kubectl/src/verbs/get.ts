@@ -41,22 +41,22 @@ export const get: Verb = {
   ],
   async run(session) {
     const { args, context } = session;
-    if (args.has('watch-only')) {
+    if (args.isEnabled('watch-only')) {
       if (args.text('sort-by')) throw new RefusedError('--sort-by with --watch-only, where it has no effect');
       args.add('watch', 'true');
     }
     const raw = args.text('raw');
     if (raw !== undefined) return printRaw(session, raw);
     const printer = listPrinter(context.terminal, args);
-    if (args.text('template') && args.has('show-labels'))
+    if (args.text('template') && args.isEnabled('show-labels'))
       throw new RefusedError('--show-labels with --template');
-    if (printer !== undefined && args.has('show-labels'))
+    if (printer !== undefined && args.isEnabled('show-labels'))
       throw new KubectlError(`--show-labels option cannot be used with ${args.text('output')} printer`);
-    if (args.has('watch') && args.text('sort-by'))
+    if (args.isEnabled('watch') && args.text('sort-by'))
       session.warn('warning: --watch requested, --sort-by will be ignored for watch events received');
     const targets = await resolveTargets(session, { allowsBareType: true });
-    if (args.has('watch'))
-      await watch(session, targets, printer).catch(args.has('ignore-not-found') ? ignoreNotFound : undefined);
+    if (args.isEnabled('watch'))
+      await watch(session, targets, printer).catch(args.isEnabled('ignore-not-found') ? ignoreNotFound : undefined);
     else if (printer === undefined) await printTables(session, targets);
     else await printObjects(session, targets, printer);
   },
@@ -65,7 +65,7 @@ export const get: Verb = {
 async function printRaw(session: Session, path: string): Promise<void> {
   const { args, context } = session;
   if (args.positionals.length > 0) throw new KubectlError('arguments may not be passed when --raw is specified');
-  if (args.has('watch') || args.text('selector'))
+  if (args.isEnabled('watch') || args.text('selector'))
     throw new KubectlError(
       '--raw may not be specified with other flags that filter the server request or alter the output',
     );
@@ -94,9 +94,9 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
   const { args } = session;
   // Consecutive targets of the same kind share a table.
   const tables: { kind: KindInfo; table: Table }[] = [];
-  await session.each(targets, async (target) => {
+  await session.tryEach(targets, async (target) => {
     const table = await readTable(session, target).catch(
-      args.has('ignore-not-found') ? ignoreNotFound : undefined,
+      args.isEnabled('ignore-not-found') ? ignoreNotFound : undefined,
     );
     if (table === undefined) return;
     const previousTable = tables.at(-1);
@@ -105,13 +105,13 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
     else tables.push({ kind: target.kind, table });
   });
   const nonEmpty = tables.filter(({ table }) => table.rows.length > 0);
-  await session.each([...nonEmpty.entries()], async ([index, { kind, table }]) => {
+  await session.tryEach([...nonEmpty.entries()], async ([index, { kind, table }]) => {
     const rows = table.rows.length > 1 ? sortedBy(args.text('sort-by'), table.rows) : table.rows;
-    if (index > 0 && !args.has('no-headers')) session.print('');
+    if (index > 0 && !args.isEnabled('no-headers')) session.print('');
     for (const line of tableFormat(
       kind,
       args,
-      tables.length > 1 || args.has('show-kind'),
+      tables.length > 1 || args.isEnabled('show-kind'),
     )({ ...table, rows }))
       session.print(line);
   });
@@ -124,13 +124,13 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
 
 async function printObjects(session: Session, targets: readonly Target[], printer: Printer): Promise<void> {
   const { args, errors } = session;
-  const objects = await readObjects(session, targets, args.has('ignore-not-found'));
+  const objects = await readObjects(session, targets, args.isEnabled('ignore-not-found'));
   const files = args.list('filename');
   const expectsSingleObject =
     files.length > 0
-      ? files.length === 1 && files[0] !== '-' && !args.has('recursive')
+      ? files.length === 1 && files[0] !== '-' && !args.isEnabled('recursive')
       : targets.length === 1 && targets[0]?.name !== undefined;
-  if ((expectsSingleObject && errors.length > 0) || (objects.length === 0 && args.has('ignore-not-found')))
+  if ((expectsSingleObject && errors.length > 0) || (objects.length === 0 && args.isEnabled('ignore-not-found')))
     return;
   if (expectsSingleObject && objects.length === 1 && objects[0] !== undefined) return printer(objects[0].object);
   const items = sortedBy(args.text('sort-by'), objects).map(({ object }) => object);
@@ -143,9 +143,9 @@ async function watch(session: Session, [target, ...otherTargets]: readonly Targe
     throw new RefusedError('--watch for several named objects');
   if (otherTargets.length > 0) throw new KubectlError('you may only specify a single resource type');
   const { kind, namespace, name, labelSelector } = target;
-  const format = tableFormat(kind, session.args, session.args.has('show-kind'));
+  const formatTable = tableFormat(kind, session.args, session.args.isEnabled('show-kind'));
   const show = (value: unknown) => {
-    if (printer === undefined) for (const line of format(asTable(value))) session.print(line);
+    if (printer === undefined) for (const line of formatTable(asTable(value))) session.print(line);
     else if (isKubeObject(value)) for (const item of objectsIn(value)) printer(item);
   };
   // Reports NotFound for a named object. The list below would just be empty.
@@ -158,7 +158,7 @@ async function watch(session: Session, [target, ...otherTargets]: readonly Targe
         rows: sortedBy(session.args.text('sort-by'), table.rows),
       }))
     : readTarget(session, listed));
-  if (!session.args.has('watch-only')) show(initialList);
+  if (!session.args.isEnabled('watch-only')) show(initialList);
   const query = {
     labelSelector,
     fieldSelector,

@@ -22,15 +22,15 @@ export const label: Verb = {
   usage,
   flags: [...flags, '--list'],
   async run(session) {
-    if (session.args.has('list')) return listLabels(session);
+    if (session.args.isEnabled('list')) return listLabels(session);
     const { words: objectArgs, changes } = parseChanges(session, 'label');
     for (const [key, value] of changes) {
       if (value?.includes('=')) throw new KubectlError(`invalid label spec: ${key}=${value}`);
-      const details = labelValueDetails(value ?? '');
-      if (details.length > 0)
-        throw new KubectlError(`invalid label value: "${key}=${value}": ${details.join(';')}`);
+      const validationErrors = labelValueDetails(value ?? '');
+      if (validationErrors.length > 0)
+        throw new KubectlError(`invalid label value: "${key}=${value}": ${validationErrors.join(';')}`);
     }
-    await session.each(await readSelectedObjects(session, { objectArgs }), async (target) => {
+    await session.tryEach(await readSelectedObjects(session, { objectArgs }), async (target) => {
       const currentValues = new Map(Object.entries(target.object.metadata.labels ?? {}));
       const overwriteConflicts = describeConflicts(session, currentValues, changes).map(
         (text) => new KubectlError(`${text}, and --overwrite is false`),
@@ -47,7 +47,7 @@ export const label: Verb = {
       // kubectl prints its local copy, and reports `unlabeled` if the JSON got shorter.
       const object = { ...target.object, metadata: { ...target.object.metadata, labels } };
       const shrinks =
-        !session.args.has('overwrite') && jsonText(object).length < jsonText(target.object).length;
+        !session.args.isEnabled('overwrite') && jsonText(object).length < jsonText(target.object).length;
       return session.report(
         { ...target, object },
         deepEqual(object, target.object) ? 'not labeled' : shrinks ? 'unlabeled' : 'labeled',
@@ -62,7 +62,7 @@ export const annotate: Verb = {
   flags,
   async run(session) {
     const { words: objectArgs, changes } = parseChanges(session, 'annotation');
-    await session.each(await readSelectedObjects(session, { objectArgs }), async (target) => {
+    await session.tryEach(await readSelectedObjects(session, { objectArgs }), async (target) => {
       const currentValues = new Map(Object.entries(target.object.metadata.annotations ?? {}));
       // change-cause may be replaced without --overwrite, because each rollout sets it again.
       const overwriteConflicts = describeConflicts(
@@ -111,7 +111,7 @@ function describeConflicts(
   changes: readonly Change[],
 ): string[] {
   return changes
-    .filter(([key, value]) => !args.has('overwrite') && value !== null && (currentValues.get(key) ?? value) !== value)
+    .filter(([key, value]) => !args.isEnabled('overwrite') && value !== null && (currentValues.get(key) ?? value) !== value)
     .map(([key]) => `'${key}' already has a value (${currentValues.get(key)})`);
 }
 

@@ -29,7 +29,7 @@ export const logs: Verb = {
     const { args } = session;
     const inline = args.positionals[1];
     if (args.positionals.length > 2) throw new KubectlError('logs takes a pod, and at most one container');
-    if (args.has('all-containers') && (inline ?? args.text('container')))
+    if (args.isEnabled('all-containers') && (inline ?? args.text('container')))
       throw new KubectlError(
         `--all-containers=true should not be specified with container name ${inline ?? args.text('container')}`,
       );
@@ -45,11 +45,11 @@ export const logs: Verb = {
     );
     const tail = args.integer('tail') ?? (args.text('selector') === undefined ? -1 : selectorTailLines);
     const sinceMs = args.durationMs('since');
-    const flag = (name: string) => (args.has(name) ? 'true' : undefined);
+    const booleanParam = (name: string) => (args.isEnabled(name) ? 'true' : undefined);
     const query = {
-      follow: flag('follow'),
-      previous: flag('previous'),
-      timestamps: flag('timestamps'),
+      follow: booleanParam('follow'),
+      previous: booleanParam('previous'),
+      timestamps: booleanParam('timestamps'),
       tailLines: tail < 0 ? undefined : String(tail),
       sinceTime: args.text('since-time'),
       limitBytes: args.integer('limit-bytes') ? args.text('limit-bytes') : undefined,
@@ -59,12 +59,12 @@ export const logs: Verb = {
     const print = async ({ pod, container }: (typeof sources)[number]) => {
       const request = { method: 'GET', path: podPath(pod, 'log'), query: { ...query, container } } as const;
       const prefix =
-        args.has('prefix') || args.has('all-pods') ? `[pod/${pod.metadata.name}/${container}] ` : '';
+        args.isEnabled('prefix') || args.isEnabled('all-pods') ? `[pod/${pod.metadata.name}/${container}] ` : '';
       if (sources.length === 1 && prefix === '')
         for await (const bytes of session.streamChunks(request)) write(bytes);
       else for await (const line of session.streamLines(request)) write(encoder.encode(prefix + line));
     };
-    if (args.has('follow')) await Promise.all(sources.map(print));
+    if (args.isEnabled('follow')) await Promise.all(sources.map(print));
     else for (const source of sources) await print(source);
   },
 };
@@ -77,7 +77,7 @@ async function podsOf(session: Session): Promise<Pod[]> {
       if (!(error instanceof ApiError) || error.code !== 404) throw error;
       throw new KubectlError(`error from server (NotFound): ${error.message} in namespace "${namespace}"`);
     });
-    if (args.has('all-pods')) return [firstPod, ...otherPods];
+    if (args.isEnabled('all-pods')) return [firstPod, ...otherPods];
     if (otherPods.length > 0) session.warn(`Found ${otherPods.length + 1} pods, using pod/${firstPod.metadata.name}`);
     return [firstPod];
   }
@@ -90,7 +90,7 @@ async function podsOf(session: Session): Promise<Pod[]> {
 function selectContainers(session: Session, pod: Pod): string[] {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = pod.spec ?? {};
   const containerNames = [...initContainers, ...containers, ...ephemeralContainers].map(({ name }) => name);
-  if (session.args.has('all-containers')) return containerNames;
+  if (session.args.isEnabled('all-containers')) return containerNames;
   const selectedName = session.args.positionals[1] ?? selectContainer(session, pod);
   if (!containerNames.includes(selectedName))
     throw new KubectlError(`container ${selectedName} is not valid for pod ${pod.metadata.name}`);

@@ -14,7 +14,7 @@ export const replace: Verb = {
   async run(session) {
     const { args } = session;
     if (args.positionals.length > 0) throw new RefusedError(`arguments in addition to -f: ${args.positionals.join(' ')}`);
-    if (args.has('force')) return recreate(session);
+    if (args.isEnabled('force')) return recreate(session);
     if ((args.integer('grace-period') ?? -1) >= 0)
       throw new KubectlError('--grace-period must have --force specified');
     if (args.durationMs('timeout')) throw new KubectlError('--timeout must have --force specified');
@@ -57,7 +57,7 @@ async function recreate(session: Session): Promise<void> {
     waits: true,
   });
   if (session.errors.length > 0) return;
-  await session.each(await readObjects(session, targets), async (manifest) =>
+  await session.tryEach(await readObjects(session, targets), async (manifest) =>
     session.report(await session.write('POST', withUpdatedLastApplied(manifest)), 'replaced'),
   );
 }

@@ -1,6 +1,6 @@
 import { type ReplicaSet, strategicMergePatch } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { flat } from '../describe/layout.js';
+import { flattenLines } from '../describe/layout.js';
 import { templateLines } from '../describe/pod.js';
 import { typeName } from '../printers.js';
 import { type Revision, requireRollouts, revisionsOf } from '../revisions.js';
@@ -14,7 +14,7 @@ export const rolloutHistory: Verb = {
   usage: 'TYPE/NAME [--revision=NUMBER]',
   flags: [...selectorFlags, '--revision=NUMBER'],
   run: async (session) =>
-    session.each(await readSelectedObjects(session, { allowsBareType: true }), async (workload) => {
+    session.tryEach(await readSelectedObjects(session, { allowsBareType: true }), async (workload) => {
       requireRollouts(workload, 'history viewer');
       const revisions = await revisionsOf(session, workload);
       const revisionNumber = session.args.integer('revision') ?? 0;
@@ -25,7 +25,7 @@ export const rolloutHistory: Verb = {
         `${typeName(workload.kind)}/${workload.object.metadata.name} ${revisionNumber ? `with revision #${revisionNumber}` : ''}`,
       );
       if (revisions.length === 0) return session.print('No rollout history found.');
-      if (selectedRevision) return session.print(`${flat(templateLines(templateOf(workload, selectedRevision))).join('\n')}\n`);
+      if (selectedRevision) return session.print(`${flattenLines(templateLines(templateOf(workload, selectedRevision))).join('\n')}\n`);
       session.print('REVISION  CHANGE-CAUSE');
       for (const { number, object } of revisions)
         session.print(

@@ -22,7 +22,7 @@ async function setPaused(session: Session, paused: boolean): Promise<void> {
   const workloads = await readSelectedObjects(session, { allowsBareType: true });
   if (workloads.length === 0) reportNoResources(session);
   if (!paused) session.shortenErrors();
-  await session.each(workloads, async (workload) => {
+  await session.tryEach(workloads, async (workload) => {
     const { metadata, spec }: Deployment = workload.object;
     const errorPrefix = `error: ${qualifiedResource(workload.kind)} "${metadata.name}"`;
     if (workload.kind !== deploymentKind)

@@ -14,7 +14,7 @@ export const rolloutRestart: Verb = {
   async run(session) {
     const workloads = await readSelectedObjects(session, { allowsBareType: true });
     if (workloads.length === 0) reportNoResources(session);
-    await session.each(workloads, async (workload) => {
+    await session.tryEach(workloads, async (workload) => {
       const { metadata, spec }: Deployment = workload.object;
       const subject = `error: ${qualifiedResource(workload.kind)} "${metadata.name}"`;
       if (!hasRollouts(workload.kind)) throw new KubectlError(`${subject} restarting is not supported`);

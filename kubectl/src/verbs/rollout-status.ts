@@ -11,10 +11,10 @@ export const rolloutStatus: Verb = {
   usage: 'TYPE/NAME [--timeout=DURATION]',
   flags: ['--timeout=DURATION', '-w, --watch', ...selectorFlags],
   async run(session) {
-    const watches = session.args.has('watch', true);
+    const watches = session.args.isEnabled('watch', true);
     const workloads = await readSelectedObjects(session, { allowsBareType: true });
     if (workloads.length === 0) reportNoResources(session);
-    await session.each(workloads, async (workload) => {
+    await session.tryEach(workloads, async (workload) => {
       requireRollouts(workload, 'status viewer');
       let lastProgress = '';
       const isDone = await watchUntil(session, workload, deadlineOf(session), (object) => {
@@ -49,9 +49,9 @@ function deploymentProgress({ metadata: { name }, spec, status }: Deployment, st
   if (conditions.some(({ reason }) => reason === 'ProgressDeadlineExceeded'))
     throw new KubectlError(`deployment "${name}" exceeded its progress deadline`);
   const waitingPrefix = `Waiting for deployment "${name}" rollout to finish:`;
-  const desired = spec?.replicas ?? 1;
+  const desiredCount = spec?.replicas ?? 1;
   if (stage === 'updating')
-    return `${waitingPrefix} ${updated} out of ${desired} new replicas have been updated...`;
+    return `${waitingPrefix} ${updated} out of ${desiredCount} new replicas have been updated...`;
   if (stage === 'terminating')
     return `${waitingPrefix} ${replicas - updated} old replicas are pending termination...`;
   if (stage === 'unavailable')
@@ -62,13 +62,13 @@ function deploymentProgress({ metadata: { name }, spec, status }: Deployment, st
 function daemonSetProgress({ metadata: { name }, spec, status }: DaemonSet, stage: RolloutStage): string {
   requireRolling(spec?.updateStrategy?.type);
   const {
-    desiredNumberScheduled: desired = 0,
+    desiredNumberScheduled: desiredCount = 0,
     updatedNumberScheduled: updated = 0,
     numberAvailable: availableCount = 0,
   } = status ?? {};
   const waitingPrefix = `Waiting for daemon set "${name}" rollout to finish:`;
-  if (stage === 'updating') return `${waitingPrefix} ${updated} out of ${desired} new pods have been updated...`;
-  if (stage === 'unavailable') return `${waitingPrefix} ${availableCount} of ${desired} updated pods are available...`;
+  if (stage === 'updating') return `${waitingPrefix} ${updated} out of ${desiredCount} new pods have been updated...`;
+  if (stage === 'unavailable') return `${waitingPrefix} ${availableCount} of ${desiredCount} updated pods are available...`;
   return `daemon set "${name}" successfully rolled out`;
 }
 
@@ -81,12 +81,12 @@ function statefulSetProgress({ spec, status }: StatefulSet, stage: RolloutStage)
     currentRevision,
     updateRevision,
   } = status ?? {};
-  const desired = spec?.replicas ?? 1;
-  if (stage === 'unavailable') return `Waiting for ${desired - readyCount} pods to be ready...`;
+  const desiredCount = spec?.replicas ?? 1;
+  if (stage === 'unavailable') return `Waiting for ${desiredCount - readyCount} pods to be ready...`;
   const partition = spec?.updateStrategy?.rollingUpdate?.partition;
   if (partition !== undefined)
     return stage === 'updating'
-      ? `Waiting for partitioned roll out to finish: ${updated} out of ${desired - partition} new pods have been updated...`
+      ? `Waiting for partitioned roll out to finish: ${updated} out of ${desiredCount - partition} new pods have been updated...`
       : `partitioned roll out complete: ${updated} new pods have been updated...`;
   return stage === 'complete'
     ? `statefulset rolling update complete ${currentReplicas} pods at revision ${currentRevision}...`

@@ -1,6 +1,6 @@
 import { ApiError, type Deployment, deepClone, deepEqual, strategicMergePatch } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { flat } from '../describe/layout.js';
+import { flattenLines } from '../describe/layout.js';
 import { templateLines } from '../describe/pod.js';
 import { lastAppliedAnnotation } from '../last-applied.js';
 import { type Revision, requireRollouts, revisionsOf } from '../revisions.js';
@@ -23,7 +23,7 @@ export const rolloutUndo: Verb = {
     const workloads = await readSelectedObjects(session, { allowsBareType: true });
     session.shortenErrors();
     const readErrors = session.errors.splice(0);
-    await session.each(workloads, async (workload) => session.report(workload, await undo(session, workload)));
+    await session.tryEach(workloads, async (workload) => session.report(workload, await undo(session, workload)));
     session.errors.push(...readErrors);
   },
 };
@@ -48,7 +48,7 @@ async function undo(session: Session, workload: ObjectWithKind): Promise<string>
   const patch = isDeployment ? rollbackPatch(workload.object, revision) : revision.object.data;
   const restored: Partial<Deployment> = strategicMergePatch(workload.kind.schema, workload.object, patch);
   if (session.dryRun === 'client') {
-    const lines = flat(templateLines((isDeployment ? revision.object : restored).spec?.template));
+    const lines = flattenLines(templateLines((isDeployment ? revision.object : restored).spec?.template));
     return `${isDeployment ? '' : 'will roll back to '}${lines.join('\n')}\n`;
   }
   if (spec?.paused)

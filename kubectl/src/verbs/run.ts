@@ -38,11 +38,11 @@ export const run: Verb = {
   async run(session) {
     const { args } = session;
     const pod = applyOverrides(podFromFlags(session), args.text('overrides'));
-    const shouldAttach = args.has('attach', args.has('stdin'));
-    if (args.has('tty') && !args.has('stdin'))
+    const shouldAttach = args.isEnabled('attach', args.isEnabled('stdin'));
+    if (args.isEnabled('tty') && !args.isEnabled('stdin'))
       throw session.usageError('-i/--stdin is required for containers with -t/--tty=true');
-    if (args.has('expose')) return createPodAndService(session, pod);
-    if (args.has('rm') && !shouldAttach)
+    if (args.isEnabled('expose')) return createPodAndService(session, pod);
+    if (args.isEnabled('rm') && !shouldAttach)
       throw session.usageError('--rm should only be used for attached containers');
     if (!shouldAttach) return session.create(podKind, pod);
     if (session.dryRun !== 'none')
@@ -57,8 +57,8 @@ export const run: Verb = {
     try {
       await followPod(session, createdPod);
     } finally {
-      if (args.has('rm')) await podClient.delete(createdPod.metadata);
-      if (args.has('rm') && !args.has('quiet'))
+      if (args.isEnabled('rm')) await podClient.delete(createdPod.metadata);
+      if (args.isEnabled('rm') && !args.isEnabled('quiet'))
         session.print(`pod "${createdPod.metadata.name}" deleted from ${session.namespace} namespace`);
     }
   },
@@ -68,7 +68,7 @@ async function createPodAndService(session: Session, pod: KubeObject): Promise<v
   const { args } = session;
   const port = args.integer('port');
   if (port === undefined) throw session.usageError('--port must be set when exposing a service');
-  if (args.has('attach', args.has('stdin')) || args.has('rm'))
+  if (args.isEnabled('attach', args.isEnabled('stdin')) || args.isEnabled('rm'))
     throw new RefusedError('--expose for an attached pod');
   const { name, labels: selector } = podFromFlags(session).metadata;
   // kubectl creates the pod first, but reports it last.
@@ -112,14 +112,14 @@ function podFromFlags(session: Session) {
     name,
     image: args.required('image'),
     imagePullPolicy: args.text('image-pull-policy'),
-    [args.has('command') ? 'command' : 'args']: containerArgs.length > 0 ? containerArgs : undefined,
+    [args.isEnabled('command') ? 'command' : 'args']: containerArgs.length > 0 ? containerArgs : undefined,
     env: env.length > 0 ? env.map(([key, value]) => ({ name: key, value: value || undefined })) : undefined,
     ports: port === undefined ? undefined : [{ containerPort: port }],
     resources: {},
-    securityContext: args.has('privileged') ? { privileged: true } : undefined,
-    stdin: args.has('stdin') || undefined,
-    stdinOnce: args.has('stdin') || undefined,
-    tty: args.has('tty') || undefined,
+    securityContext: args.isEnabled('privileged') ? { privileged: true } : undefined,
+    stdin: args.isEnabled('stdin') || undefined,
+    stdinOnce: args.isEnabled('stdin') || undefined,
+    tty: args.isEnabled('tty') || undefined,
   };
   return {
     apiVersion: 'v1',

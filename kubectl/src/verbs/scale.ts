@@ -38,8 +38,8 @@ export const scale: Verb = {
 async function setReplicas(session: Session, workload: ObjectWithKind, replicas: number): Promise<void> {
   const { namespace, name, annotations } = session.recorded(workload.object).metadata;
   const path = `${objectPath(workload.kind, namespace, name)}/scale`;
-  const expected = session.args.integer('current-replicas') ?? -1;
-  if (expected === -1) {
+  const expectedReplicas = session.args.integer('current-replicas') ?? -1;
+  if (expectedReplicas === -1) {
     const headers = { 'content-type': 'application/merge-patch+json' };
     await session.send({
       method: 'PATCH',
@@ -50,7 +50,7 @@ async function setReplicas(session: Session, workload: ObjectWithKind, replicas:
   } else {
     const currentScale = await session.requestObject({ method: 'GET', path });
     const actualReplicas = (isObject(currentScale.spec) && currentScale.spec.replicas) || 0;
-    if (actualReplicas !== expected) throw new KubectlError(`Expected replicas to be ${expected}, was ${actualReplicas}`);
+    if (actualReplicas !== expectedReplicas) throw new KubectlError(`Expected replicas to be ${expectedReplicas}, was ${actualReplicas}`);
     await session.send({
       method: 'PUT',
       path,
@@ -58,6 +58,6 @@ async function setReplicas(session: Session, workload: ObjectWithKind, replicas:
     });
   }
   const changeCauseKey = 'kubernetes.io/change-cause';
-  if (session.args.has('record'))
+  if (session.args.isEnabled('record'))
     await session.patch(workload, 'merge', { metadata: { annotations: { [changeCauseKey]: annotations?.[changeCauseKey] } } });
 }

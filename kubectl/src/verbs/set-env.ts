@@ -22,7 +22,7 @@ export const setEnv: Verb = {
   async run(session) {
     const { args } = session;
     const [objectArgs, changeArgs] = splitObjectsAndChanges(args.positionals, 'environment');
-    if (args.has('list') && args.text('output'))
+    if (args.isEnabled('list') && args.text('output'))
       throw new KubectlError('--list and --output may not be specified together');
     const changes = [...args.allValues('env'), ...changeArgs];
     const isRemoval = (change: string) => /^[^=]+-$/.test(change);
@@ -33,7 +33,7 @@ export const setEnv: Verb = {
       ...assignments.map(([name, value]) => (value === '' ? { name } : { name, value })),
       ...(await variablesFromSource(session)),
     ];
-    if (changes.length + addedVariables.length === 0 && !args.has('list'))
+    if (changes.length + addedVariables.length === 0 && !args.isEnabled('list'))
       throw new RefusedError('set env without a variable');
     const prefixed = addedVariables.map((variable) => ({
       ...variable,
@@ -53,7 +53,7 @@ export const setEnv: Verb = {
         );
       for (const container of containers) {
         const env = updatedEnv(container.env);
-        if (args.has('list'))
+        if (args.isEnabled('list'))
           session.print(
             [`# ${kind} ${metadata.name}, container ${container.name}`, ...env.map(variableLine)].join('\n'),
           );

@@ -16,7 +16,7 @@ export const setSelector: Verb = {
         ?.replaceAll('==', '=')
         .replace(/ *([=,]) */g, '$1'),
     );
-    await session.each(await readSelectedObjects(session, { objectArgs: positionals.slice(0, -1) }), async (service) => {
+    await session.tryEach(await readSelectedObjects(session, { objectArgs: positionals.slice(0, -1) }), async (service) => {
       if (service.kind !== serviceKind)
         throw new KubectlError('setting a selector is only supported for Services');
       session.report(

@@ -25,19 +25,19 @@ export const taint: Verb = {
       throw new KubectlError(
         `can not both modify and remove the following taint(s) in the same command: ${contradictoryTaints.join(', ')}`,
       );
-    if (args.has('all') && args.text('selector'))
+    if (args.isEnabled('all') && args.text('selector'))
       throw new KubectlError("setting 'all' parameter with a non empty selector is prohibited");
     if (nodeNames.length > 0 && args.text('selector')) throw new RefusedError('--selector together with a name');
-    await session.each(await readSelectedObjects(session, { objectArgs }), async (node) => {
+    await session.tryEach(await readSelectedObjects(session, { objectArgs }), async (node) => {
       const { name } = node.object.metadata;
       const currentTaints = (await session.client.for<Node>(nodeKind).get(undefined, name)).spec?.taints ?? [];
-      const exists = (change: Taint) => currentTaints.some((present) => matchesTaint(change, present));
-      const conflictingKeys = addedTaints.filter(exists).map(({ key }) => key);
-      if (conflictingKeys.length > 0 && !args.has('overwrite'))
+      const nodeHasTaint = (change: Taint) => currentTaints.some((present) => matchesTaint(change, present));
+      const conflictingKeys = addedTaints.filter(nodeHasTaint).map(({ key }) => key);
+      if (conflictingKeys.length > 0 && !args.isEnabled('overwrite'))
         throw new KubectlError(
           `node ${name} already has ${conflictingKeys} taint(s) with same effect(s) and --overwrite is false`,
         );
-      const missingTaint = removed.find((change) => !exists(change));
+      const missingTaint = removed.find((change) => !nodeHasTaint(change));
       if (missingTaint !== undefined)
         throw new KubectlError(`taint "${missingTaint.key}${missingTaint.effect && `:${missingTaint.effect}`}" not found`);
       const remaining = currentTaints.filter(
@@ -47,7 +47,7 @@ export const taint: Verb = {
       const patched = await session.patch(node, 'merge', {
         spec: { taints: taints.length > 0 ? taints : null },
       });
-      if (args.has('overwrite') || (addedTaints.length > 0 && removed.length > 0))
+      if (args.isEnabled('overwrite') || (addedTaints.length > 0 && removed.length > 0))
         session.reportWithoutDryRunNote(patched, 'modified');
       else session.reportWithoutDryRunNote(patched, addedTaints.length > 0 ? 'tainted' : 'untainted');
     });

@@ -52,7 +52,7 @@ export const topPod: Verb = {
   flags: [...flags, '-A, --all-namespaces', '--containers'],
   async run(session) {
     const { args } = session;
-    const namespace = args.has('all-namespaces') ? undefined : session.namespace;
+    const namespace = args.isEnabled('all-namespaces') ? undefined : session.namespace;
     const measured = await readMetrics(
       session,
       namespace === undefined ? 'pods' : `namespaces/${encodeURIComponent(namespace)}/pods`,
@@ -73,7 +73,7 @@ export const topPod: Verb = {
           ].slice(firstColumn),
         };
       };
-      return args.has('containers')
+      return args.isEnabled('containers')
         ? containers.map(({ name, usage }) => buildRow([name], [usage]))
         : buildRow(
             [],
@@ -82,7 +82,7 @@ export const topPod: Verb = {
     });
     print(
       session,
-      ['NAMESPACE', ...(args.has('containers') ? ['POD'] : []), 'NAME', 'CPU(cores)', 'MEMORY(bytes)'].slice(
+      ['NAMESPACE', ...(args.isEnabled('containers') ? ['POD'] : []), 'NAME', 'CPU(cores)', 'MEMORY(bytes)'].slice(
         firstColumn,
       ),
       rows,

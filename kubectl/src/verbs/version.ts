@@ -15,7 +15,7 @@ export const version: Verb = {
       throw new KubectlError("--output must be 'yaml' or 'json'");
     const gitVersion = `the built-in kubectl of kubelab ${session.context.version}`;
     if (!output) session.print(`Client Version: ${gitVersion}`);
-    const serverVersion = session.args.has('client')
+    const serverVersion = session.args.isEnabled('client')
       ? undefined
       : await session.send({ method: 'GET', path: '/version' });
     const versions = { clientVersion: { gitVersion }, serverVersion };

@@ -1,6 +1,6 @@
 import { goText, isObject, type KubeObject } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { fieldPath } from '../json-path-template.js';
+import { compileFieldPath } from '../json-path-template.js';
 import type { Session, Verb } from '../session.js';
 import { listFlags, readObjects, readSelectedObjects, resolveTargets, targetFlags } from '../targets.js';
 import { timedOut, watchUntil, waitForDeletion } from '../until.js';
@@ -22,7 +22,7 @@ export const wait: Verb = {
     const selectedObjects = await readSelectedObjects(session, { ignoresMissing: isMet === undefined });
     if (isMet !== undefined && selectedObjects.length === 0 && session.errors.length === 0)
       throw new KubectlError('no matching resources found');
-    await session.each(selectedObjects, async (target) => {
+    await session.tryEach(selectedObjects, async (target) => {
       if (timeoutMs === 0 && !isMet?.(target.object))
         throw new KubectlError(`condition not met for ${target.kind.resource}/${target.object.metadata.name}`);
       // As in kubectl, the remaining objects time out without being checked once the deadline has passed.
@@ -50,7 +50,7 @@ async function untilCreated(session: Session, deadlineMs: number): Promise<void>
 function parseCondition(text: string): (object: KubeObject) => boolean {
   if (text.startsWith('jsonpath=')) return parseJsonPathCondition(text.slice('jsonpath='.length));
   if (text.toLowerCase() === 'create') return () => true;
-  const [, type, expected = 'true'] = /^condition=([^=]+)(?:=(.+))?$/.exec(text.toLowerCase()) ?? [];
+  const [, type, expectedValue = 'true'] = /^condition=([^=]+)(?:=(.+))?$/.exec(text.toLowerCase()) ?? [];
   if (type === undefined) throw new KubectlError(`unrecognized condition: "${text}"`);
   return ({ metadata: { generation = 0 }, status }) => {
     if (!isObject(status) || !Array.isArray(status.conditions)) return false;
@@ -59,7 +59,7 @@ function parseCondition(text: string): (object: KubeObject) => boolean {
       .find((candidate) => String(candidate.type).toLowerCase() === type);
     const isStale =
       Number(condition?.observedGeneration ?? status.observedGeneration ?? generation) < generation;
-    return !isStale && String(condition?.status).toLowerCase() === expected;
+    return !isStale && String(condition?.status).toLowerCase() === expectedValue;
   };
 }
 
@@ -67,17 +67,17 @@ function parseJsonPathCondition(text: string): (object: KubeObject) => boolean {
   const example = "--for=jsonpath='{.status.readyReplicas}'";
   const [path, quoted, extraPart] = text.split(/(?<!=)=(?!=)/);
   if (extraPart !== undefined) throw new KubectlError(`jsonpath wait format must be ${example}=3 or ${example}`);
-  const expected = quoted?.replace(/^['"]+|['"]+$/g, '');
-  if (expected === '')
+  const expectedValue = quoted?.replace(/^['"]+|['"]+$/g, '');
+  if (expectedValue === '')
     throw new KubectlError(`jsonpath wait has to have a value after equal sign, like ${example}=3`);
   if (!path) throw new KubectlError('jsonpath expression cannot be empty');
-  const find = fieldPath(path);
+  const findValues = compileFieldPath(path);
   return (object) => {
-    const [value, ...otherValues] = find(object);
+    const [value, ...otherValues] = findValues(object);
     if (otherValues.length > 0) throw new KubectlError('given jsonpath expression matches more than one value');
-    if (value === undefined || expected === undefined) return value !== undefined;
+    if (value === undefined || expectedValue === undefined) return value !== undefined;
     if (typeof value === 'object' && value !== null)
       throw new KubectlError('jsonpath leads to a nested object or list which is not supported');
-    return goText(value).trim() === expected.trim();
+    return goText(value).trim() === expectedValue.trim();
   };
 }

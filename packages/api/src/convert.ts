@@ -71,12 +71,12 @@ function renameEventFields(object: KubeObject, sourceColumn: 0 | 1, apiVersion: 
   return { ...fields, apiVersion, kind: object.kind, metadata: object.metadata };
 }
 
-const events: Conversion = {
+const eventConversion: Conversion = {
   fromStored: (object) => renameEventFields(object, 0, 'events.k8s.io/v1'),
   toStored: (object) => ({ involvedObject: {}, ...renameEventFields(object, 1, 'v1') }),
 };
 
 const conversions: Readonly<Record<string, Conversion>> = {
   'autoscaling/v1 HorizontalPodAutoscaler': { fromStored: autoscalerToV1, toStored: autoscalerFromV1 },
-  'events.k8s.io/v1 Event': events,
+  'events.k8s.io/v1 Event': eventConversion,
 };

@@ -97,10 +97,10 @@ function decodeCustom(
   const [firstError] = custom.undecodable?.(decoded) ?? [];
   if (firstError !== undefined)
     throw statusErrors.badRequest(`${label}: ${firstError.field}: ${firstError.message}`);
-  const dropped = custom.prune(decoded);
+  const prunedFields = custom.prune(decoded);
   return {
     object: decoded,
-    unknownFields: [...unknownFields.map((field) => `metadata.${field}`), ...dropped],
+    unknownFields: [...unknownFields.map((field) => `metadata.${field}`), ...prunedFields],
   };
 }
 

@@ -30,7 +30,7 @@ export function applyDefaults(kind: KindInfo, object: KubeObject, options?: Defa
     kind.custom.applyDefaults(object, options);
     return;
   }
-  dropZeros(kind, object);
+  dropZeroValues(kind, object);
   const key = `${kind.group}/${kind.kind}`;
   const defaulter = defaulters[key];
   if (defaulter !== undefined) {
@@ -38,10 +38,10 @@ export function applyDefaults(kind: KindInfo, object: KubeObject, options?: Defa
     return;
   }
   kindDefaults[key]?.(object);
-  defaultType(kind.schema, object);
+  applyTypeDefaults(kind.schema, object);
 }
 
-function dropZeros(kind: KindInfo, object: KubeObject): void {
+function dropZeroValues(kind: KindInfo, object: KubeObject): void {
   const nonZeroFields = withoutZeros(kind.schema, object);
   if (nonZeroFields === object) return;
   for (const name of Object.keys(object)) if (!(name in nonZeroFields)) delete object[name];
@@ -51,7 +51,7 @@ function dropZeros(kind: KindInfo, object: KubeObject): void {
 /* ---------------------------------------------------------------- by rules */
 
 /** Applies the defaults of a type and of its nested types, in place. */
-function defaultType(typeName: string, object: JsonObject): void {
+function applyTypeDefaults(typeName: string, object: JsonObject): void {
   const short = shortType(typeName);
   if (short === 'core.v1.PodSpec') {
     defaultPodSpec(object);
@@ -70,7 +70,7 @@ function defaultType(typeName: string, object: JsonObject): void {
 
 function applyNestedDefaults(type: FieldType, value: unknown): void {
   if (type.is === 'object') {
-    if (isObject(value)) defaultType(type.name, value);
+    if (isObject(value)) applyTypeDefaults(type.name, value);
   } else if (type.is === 'list') {
     for (const item of Array.isArray(value) ? value : []) applyNestedDefaults(type.of, item);
   } else if (type.is === 'map') {
@@ -277,14 +277,14 @@ function defaultHttpGet(action: { path?: string; scheme?: string } | undefined):
 }
 
 /** Mode 0644. */
-const fileMode = 420;
+const defaultFileMode = 420;
 
 function defaultVolume(item: Volume): void {
   const sources = Object.keys(item).filter((key) => key !== 'name');
   if (sources.length === 0) item.emptyDir = {};
   for (const source of [item.secret, item.configMap, item.downwardAPI, item.projected])
-    if (source !== undefined) source.defaultMode ??= fileMode;
-  if (isObject(item)) defaultType('io.k8s.api.core.v1.Volume', item);
+    if (source !== undefined) source.defaultMode ??= defaultFileMode;
+  if (isObject(item)) applyTypeDefaults('io.k8s.api.core.v1.Volume', item);
   for (const source of item.projected?.sources ?? []) {
     if (source.serviceAccountToken !== undefined) source.serviceAccountToken.expirationSeconds ??= 3600;
   }
@@ -308,12 +308,12 @@ export function qosClass(spec: PodSpec): string {
     )
   )
     return 'BestEffort';
-  const guaranteed = requirements.every(({ limits, requests }) =>
+  const isGuaranteed = requirements.every(({ limits, requests }) =>
     ['cpu', 'memory'].every(
       (name) => (limits?.[name] ?? '0') !== '0' && (requests?.[name] ?? limits?.[name]) === limits?.[name],
     ),
   );
-  return guaranteed ? 'Guaranteed' : 'Burstable';
+  return isGuaranteed ? 'Guaranteed' : 'Burstable';
 }
 
 function defaultService(object: Service): void {
@@ -353,11 +353,11 @@ function defaultSecret(object: Secret): void {
   object.type ??= 'Opaque';
   const { stringData } = object;
   if (stringData === undefined) return;
-  const encoded = Object.entries(stringData).map(([key, text]) => [
+  const encodedEntries = Object.entries(stringData).map(([key, text]) => [
     key,
     Buffer.from(text).toString('base64'),
   ]);
-  object.data = { ...object.data, ...Object.fromEntries(encoded) };
+  object.data = { ...object.data, ...Object.fromEntries(encodedEntries) };
   delete object.stringData;
 }
 

@@ -102,7 +102,7 @@ export function defineType(name: string, make: () => ObjectType): void {
   lazyTypes.set(name, make);
 }
 
-export function forgetTypes(names: readonly string[]): void {
+export function unregisterTypes(names: readonly string[]): void {
   for (const name of names) {
     lazyTypes.delete(name);
     parsed.delete(name);

@@ -6,7 +6,7 @@ import {
   type StatusCause,
   type StatusReason,
 } from './contract.js';
-import { goFloat, goQuoted } from './go/scalars.js';
+import { formatGoFloat, goQuote } from './go/scalars.js';
 import { jsonText } from './json/exact-json.js';
 import { qualifiedResource } from './kinds.js';
 
@@ -202,13 +202,13 @@ export const fieldErrors = {
 } as const;
 
 function formatValue(value: unknown): string {
-  if (typeof value === 'string') return goQuoted(value);
-  if (typeof value === 'number') return goFloat(value);
-  return typeof value === 'object' ? escapedLikeGo(jsonText(value)) : jsonText(value);
+  if (typeof value === 'string') return goQuote(value);
+  if (typeof value === 'number') return formatGoFloat(value);
+  return typeof value === 'object' ? escapeHtmlLikeGo(jsonText(value)) : jsonText(value);
 }
 
 /** Go's JSON escapes the special characters of HTML. */
-export function escapedLikeGo(json: string): string {
+export function escapeHtmlLikeGo(json: string): string {
   return json.replace(/[<>&]/g, (character) => `\\u00${character.charCodeAt(0).toString(16)}`);
 }
 

@@ -35,7 +35,7 @@ export function versionText({ minor, isStrict }: KubernetesVersion): string {
 }
 
 /** Returns why a cluster cannot go from one minor version to the other, or undefined if it can. */
-export function downgradeReason(minors: {
+export function downgradeErrorText(minors: {
   readonly stored: number;
   readonly wanted: number;
 }): string | undefined {

@@ -86,7 +86,7 @@ t.test('schema fields that allow several types are decoded by the type of their 
     metadata: { name: 'a' },
     spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema: schema } }] },
   });
-  const decoded = (schema: unknown) => {
+  const decodeSchema = (schema: unknown) => {
     const { object, unknownFields } = decodeObject(crdKind, crdWithSchema(schema));
     return {
       kept: JSON.parse(JSON.stringify(object)).spec.versions[0].schema.openAPIV3Schema,
@@ -110,7 +110,7 @@ t.test('schema fields that allow several types are decoded by the type of their 
     ],
   ];
   for (const [input, kept, unknownFields] of rows)
-    t.strictSame(decoded(input), { kept, unknownFields }, JSON.stringify(input));
+    t.strictSame(decodeSchema(input), { kept, unknownFields }, JSON.stringify(input));
   t.match(
     apiErrorOf(() => decodeObject(crdKind, crdWithSchema({ additionalProperties: 'a' }))),
     /boolean or JSON schema expected/,
@@ -320,7 +320,7 @@ t.test('the default apiGroup of a RoleBinding subject depends on its kind', asyn
 
 t.test('the AGE column is formatted as in kubectl', async (t) => {
   const secondMs = 1000;
-  const hour = 3600 * secondMs;
+  const hourMs = 3600 * secondMs;
   const rows: [number, string][] = [
     [Number.NaN, '<unknown>'],
     [-2 * secondMs, '<invalid>'],
@@ -331,15 +331,15 @@ t.test('the AGE column is formatted as in kubectl', async (t) => {
     [303 * secondMs, '5m3s'],
     [10 * 60 * secondMs, '10m'],
     [179 * 60 * secondMs, '179m'],
-    [3 * hour, '3h'],
-    [3 * hour + 60 * secondMs, '3h1m'],
-    [8 * hour + 60 * secondMs, '8h'],
-    [48 * hour, '2d'],
-    [51 * hour, '2d3h'],
-    [192 * hour, '8d'],
-    [729 * 24 * hour, '729d'],
-    [731 * 24 * hour, '2y1d'],
-    [8 * 365 * 24 * hour + hour, '8y'],
+    [3 * hourMs, '3h'],
+    [3 * hourMs + 60 * secondMs, '3h1m'],
+    [8 * hourMs + 60 * secondMs, '8h'],
+    [48 * hourMs, '2d'],
+    [51 * hourMs, '2d3h'],
+    [192 * hourMs, '8d'],
+    [729 * 24 * hourMs, '729d'],
+    [731 * 24 * hourMs, '2y1d'],
+    [8 * 365 * 24 * hourMs + hourMs, '8y'],
   ];
   for (const [ms, text] of rows) t.equal(formatAge(ms), text, `${ms} ms`);
 });

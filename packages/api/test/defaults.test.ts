@@ -3,7 +3,7 @@ import { findResourceByName, podKind } from '../src/index.js';
 import { decodeWithDefaults, podWith } from './support.js';
 
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
-const defaulted = (resourceName: string, body: object) => {
+const withDefaults = (resourceName: string, body: object) => {
   const kind = findResourceByName(resourceName);
   if (kind === undefined) throw new Error(`no kind ${resourceName}`);
   return decodeWithDefaults(kind, { metadata: { name: 'x' }, ...body });
@@ -184,16 +184,16 @@ const cases: readonly (readonly [kind: string, body: object, filled: object])[] 
 ];
 
 t.test('each kind gets the same defaults as in Kubernetes', async (t) => {
-  for (const [resourceName, body, filled] of cases) {
-    const object = defaulted(resourceName, body);
-    t.match(object, filled, `${resourceName} ${JSON.stringify(body).slice(0, 80)}`);
-    t.strictSame(defaulted(resourceName, object), object, 'applying the defaults again changes nothing');
+  for (const [resourceName, body, expectedFields] of cases) {
+    const object = withDefaults(resourceName, body);
+    t.match(object, expectedFields, `${resourceName} ${JSON.stringify(body).slice(0, 80)}`);
+    t.strictSame(withDefaults(resourceName, object), object, 'applying the defaults again changes nothing');
   }
 });
 
 t.test('explicit values are not overwritten, and pod volumes get their defaults', async (t) => {
-  t.match(defaulted('sc', { provisioner: 'p', reclaimPolicy: 'Retain' }), { reclaimPolicy: 'Retain' });
-  t.match(defaulted('cj', { spec: { suspend: true, failedJobsHistoryLimit: 0 } }), {
+  t.match(withDefaults('sc', { provisioner: 'p', reclaimPolicy: 'Retain' }), { reclaimPolicy: 'Retain' });
+  t.match(withDefaults('cj', { spec: { suspend: true, failedJobsHistoryLimit: 0 } }), {
     spec: { suspend: true, failedJobsHistoryLimit: 0 },
   });
   const volumes = [

@@ -14,8 +14,8 @@ import { type FieldType, objectType } from '../src/schema.js';
 
 const typeNames = Object.keys(schema);
 const fields = typeNames.flatMap((type) => [...objectType(type).values()].map((field) => ({ type, field })));
-const described = readTexts();
-const descriptionKeys = described.map(([key]) => key);
+const descriptions = readTexts();
+const descriptionKeys = descriptions.map(([key]) => key);
 
 function innerType(type: FieldType): string | undefined {
   return type.is === 'object' ? type.name : type.is === 'scalar' ? undefined : innerType(type.of);
@@ -79,7 +79,7 @@ t.test('a description is short, ends with a full stop and does not begin with th
   const beginsWithName = (key: string, text: string) =>
     (/[^./]*$/.exec(key)?.[0] ?? '').toLowerCase() === (/^\w*/.exec(text)?.[0] ?? '').toLowerCase();
   t.strictSame(
-    described.filter(
+    descriptions.filter(
       ([key, text]) =>
         text.length > 400 || !text.endsWith('.') || text.includes('  ') || beginsWithName(key, text),
     ),

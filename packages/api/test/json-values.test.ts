@@ -22,12 +22,12 @@ const { text } = fc.letrec<{ text: string }>((tie) => ({
 
 t.test('`parseTextStrictly` finds every duplicate key', async (t) => {
   let withRepeats = 0;
-  const findsAll = (json: string) => {
+  const findsAllDuplicates = (json: string) => {
     const expectedPaths = duplicateFields(json);
     if (expectedPaths.length > 0) withRepeats += 1;
     return parseTextStrictly(json).duplicates.length === expectedPaths.length;
   };
-  t.doesNotThrow(() => fc.assert(fc.property(text, findsAll), settings));
+  t.doesNotThrow(() => fc.assert(fc.property(text, findsAllDuplicates), settings));
   t.ok(withRepeats > 10);
 });
 

@@ -51,10 +51,10 @@ t.test(
         );
         t.strictSame([...sub.verbs].sort(), verbs.sort(), `${published.resource}/${sub.name}`);
       }
-      const hasSubresource = (name: string) =>
+      const presenceInBoth = (name: string) =>
         [published, kind].map((resource) => resource.subresources.some((sub) => sub.name === name));
       for (const name of ['status', 'scale'])
-        t.strictSame(hasSubresource(name)[0], hasSubresource(name)[1], `${published.resource}/${name}`);
+        t.strictSame(presenceInBoth(name)[0], presenceInBoth(name)[1], `${published.resource}/${name}`);
     }
     t.equal(everyKind.length, resources.length - unserved.length);
   },
@@ -85,9 +85,9 @@ t.test('the defaults and enums in rules/ refer only to types and fields that exi
     for (const field of [...Object.keys(defaults), ...Object.keys(enums)])
       t.ok(objectType(name).has(field), `${type}.${field}`);
     for (const [field, values] of Object.entries(enums)) {
-      const fallback = defaults[field];
-      if (typeof fallback === 'string')
-        t.ok(values.includes(fallback), `the default of ${type}.${field} is one of its values`);
+      const defaultValue = defaults[field];
+      if (typeof defaultValue === 'string')
+        t.ok(values.includes(defaultValue), `the default of ${type}.${field} is one of its values`);
       t.strictSame(
         [...values].sort(),
         values,

@@ -37,7 +37,7 @@ t.test('the rollout stage depends on the workload kind, its update strategy and 
 t.test('the pod counts have the same names for every workload kind', async (t) => {
   const expectedCounts = { isObserved: true, desired: 4, updated: 1, ready: 3, available: 2 };
   const replicas = { replicas: 5, updatedReplicas: 1, readyReplicas: 3, availableReplicas: 2 };
-  const daemons = {
+  const daemonSetStatus = {
     desiredNumberScheduled: 4,
     updatedNumberScheduled: 1,
     numberReady: 3,
@@ -45,7 +45,7 @@ t.test('the pod counts have the same names for every workload kind', async (t) =
   };
   for (const kind of ['Deployment', 'StatefulSet'])
     t.strictSame(rolloutProgress(workload(kind, { replicas: 4 }, replicas)), { ...expectedCounts, old: 4 });
-  t.strictSame(rolloutProgress(workload('DaemonSet', {}, daemons)), { ...expectedCounts, old: 0 });
+  t.strictSame(rolloutProgress(workload('DaemonSet', {}, daemonSetStatus)), { ...expectedCounts, old: 0 });
 });
 
 t.test('a Deployment with surplus pods is not settled', async (t) => {

@@ -18,7 +18,7 @@ export function decodeWithDefaults(kind: KindInfo, body: object): KubeObject {
 }
 
 /** Returns all validation errors as `field: message`. */
-export function findings(kind: KindInfo, body: object, old?: object, subresource = ''): string[] {
+export function validationErrors(kind: KindInfo, body: object, old?: object, subresource = ''): string[] {
   const oldObject = old === undefined ? undefined : decodeWithDefaults(kind, old);
   return errorTexts(validate(kind, decodeWithDefaults(kind, body), oldObject, subresource));
 }

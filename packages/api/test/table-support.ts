@@ -1,6 +1,6 @@
 import t from 'tap';
 import { findResourceByName } from '../src/index.js';
-import { findings } from './support.js';
+import { validationErrors } from './support.js';
 
 /**
  * A validation test case: a fragment of an object, followed by the expected errors. A valid fragment has no
@@ -29,7 +29,7 @@ export function testTables(tables: readonly Table[], rowsMin: number): void {
       const kind = findResourceByName(kindName);
       if (kind === undefined) throw new Error(`no kind ${kindName}`);
       for (const [fragment, ...expectedErrors] of rows) {
-        const actualErrors = findings(kind, buildObject(fragment));
+        const actualErrors = validationErrors(kind, buildObject(fragment));
         if (matchesPrefixes(actualErrors, expectedErrors)) t.pass(JSON.stringify(fragment));
         else t.strictSame(actualErrors, expectedErrors, JSON.stringify(fragment));
       }

@@ -66,15 +66,15 @@ t.test('parseVersion accepts common version formats and rejects unsupported vers
 t.test('features depend on the version, and are not enforced if it has the suffix "-lenient"', async (t) => {
   const clusters = [{}, clusterWithVersion('1.35'), clusterWithVersion('1.36'), clusterWithVersion('1.36-lenient')];
   t.strictSame(
-    clusters.map((each) => hasFeature(each, 'ImageVolume')),
+    clusters.map((candidate) => hasFeature(candidate, 'ImageVolume')),
     [false, true, true, true],
   );
   t.strictSame(
-    clusters.map((each) => hasFeature(each, 'ServiceAccountSecretsColumn')),
+    clusters.map((candidate) => hasFeature(candidate, 'ServiceAccountSecretsColumn')),
     [true, false, false, false],
   );
   t.strictSame(
-    clusters.map((each) => isEnforced(each, 'StrictIPCIDRValidation')),
+    clusters.map((candidate) => isEnforced(candidate, 'StrictIPCIDRValidation')),
     [false, false, true, false],
   );
 });

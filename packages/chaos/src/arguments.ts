@@ -25,10 +25,10 @@ export class ArgumentError extends Error {}
  * unknown argument unchanged.
  */
 export function canonicalName(canonicalNames: readonly string[], argument: string): string {
-  return canonicalNames.find((name) => hyphenated(name) === argument) ?? argument;
+  return canonicalNames.find((name) => toKebabCase(name) === argument) ?? argument;
 }
 
-export function hyphenated(name: string): string {
+export function toKebabCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 

@@ -41,15 +41,15 @@ export interface ProcessHold {
 
 /** Combines the effects on one component. */
 export function processHoldOf(effects: readonly Effect[]): ProcessHold {
-  const holds = effects.filter((effect) => 'wholeNode' in effect);
+  const processEffects = effects.filter((effect) => 'wholeNode' in effect);
   const strongest = (candidates: readonly Effect[]): ProcessHold['process'] =>
     (['down', 'asleep'] as const).find((state) => candidates.some(({ kind }) => kind === state)) ?? 'running';
   const podStates = { running: 'running', asleep: 'frozen', down: 'killed' } as const;
   return {
-    process: strongest(holds),
-    pods: podStates[strongest(holds.filter(({ wholeNode }) => wholeNode))],
-    killed: holds.some(({ killed }) => killed),
-    silencedBy: holds.find(({ silencedBy }) => silencedBy !== undefined)?.silencedBy,
+    process: strongest(processEffects),
+    pods: podStates[strongest(processEffects.filter(({ wholeNode }) => wholeNode))],
+    killed: processEffects.some(({ killed }) => killed),
+    silencedBy: processEffects.find(({ silencedBy }) => silencedBy !== undefined)?.silencedBy,
   };
 }
 

@@ -15,6 +15,6 @@ export function parseCourseLink(href: string): CourseLink {
   const path = href.replace(/^\.\.\/\.\.\//, '').replace(/^\.\.\//, 'docs/');
   const lab = /^examples\/labs\/([a-z0-9-]+)$/.exec(path)?.[1];
   if (lab !== undefined) return { to: 'lab', name: lab };
-  const exercise = /^examples\/exercises\/([a-z0-9-]+)\.yaml$/.exec(path)?.[1];
-  return exercise === undefined ? { to: 'file', path } : { to: 'exercise', name: exercise };
+  const exerciseName = /^examples\/exercises\/([a-z0-9-]+)\.yaml$/.exec(path)?.[1];
+  return exerciseName === undefined ? { to: 'file', path } : { to: 'exercise', name: exerciseName };
 }

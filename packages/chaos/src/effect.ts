@@ -62,7 +62,7 @@ export interface Resolver {
   readonly instanceNames: readonly string[];
   instances(target: string, field: string): readonly string[];
   /** Resolves the field `target`, and refuses an instance that is needed to heal the fault. */
-  healable(target: string): readonly string[];
+  healableInstances(target: string): readonly string[];
   /** Returns the candidate links that support fault injection. */
   links(
     candidates: readonly Link[],
@@ -96,7 +96,7 @@ export interface LookupResults {
   /** The nodes that a `zone=` or `node-of/` target selects. Never empty. */
   nodes(target: string): readonly string[];
   /** Returns an error message if the node could not be queried. */
-  facts(node: string): NodeFacts | string;
+  nodeFacts(node: string): NodeFacts | string;
   /** The addresses of the Service and its endpoints. Empty if they could not be read. */
   peers(service: ClusterService): readonly Peer[];
 }

@@ -148,7 +148,7 @@ export async function startExercise(caller: ExerciseCaller, source: ExerciseSour
   throw new Error('chaos-0 went down before the exercise was set up');
 }
 
-const exercisePath =
+const exercisePathPattern =
   /^\/(api|apis\/\w[\w.]*)\/\w+\/namespaces\/exercise(-[a-z0-9-]+)?\/[a-z]+\/\w([\w.-]|%3A)*$/;
 
 async function performTask(caller: ExerciseCaller, task: CallerTask): Promise<unknown> {
@@ -158,7 +158,7 @@ async function performTask(caller: ExerciseCaller, task: CallerTask): Promise<un
   }
   const { path, body } = task;
   // The user's permissions may be used only within the exercise's namespaces.
-  if (!exercisePath.test(path)) throw new Error(`${path} is not an object in an exercise namespace`);
+  if (!exercisePathPattern.test(path)) throw new Error(`${path} is not an object in an exercise namespace`);
   const query = { fieldManager: 'kubelab-exercise', force: 'true' };
   return caller.patch({ path, query, contentType: 'application/apply-patch+yaml', body });
 }

@@ -11,8 +11,8 @@ import { FaultError, FieldReader, show } from './fields.js';
 import { apiFaultType } from './kinds/api.js';
 import { certificateFaultType } from './kinds/certificate.js';
 import { clockFaultType } from './kinds/clock.js';
-import { disk } from './kinds/disk.js';
-import { dns } from './kinds/dns.js';
+import { diskFaultType } from './kinds/disk.js';
+import { dnsFaultType } from './kinds/dns.js';
 import { isolate } from './kinds/isolate.js';
 import { link } from './kinds/link.js';
 import { partition } from './kinds/partition.js';
@@ -33,10 +33,10 @@ const allTypes = [
   isolate,
   partition,
   link,
-  disk,
+  diskFaultType,
   clockFaultType,
   certificateFaultType,
-  dns,
+  dnsFaultType,
   podKill,
   podPartition,
   podDelay,
@@ -67,15 +67,15 @@ export function parseFault(value: unknown, fieldPath = 'fault'): Fault {
   if (!isRecord(value)) throw new FaultError(fieldPath, 'must be an object with the field kind');
   const type = faultTypeOf(value.kind, fieldPath);
   const fields = new FieldReader(value, fieldPath, type.kind);
-  const fault: Fault = { ...type.parse(fields), ...fields.duration('duration', { least: 1 }) };
+  const fault: Fault = { ...type.parse(fields), ...fields.readDuration('duration', { least: 1 }) };
   fields.rejectUnknownFields();
   return fault;
 }
 
 /** Formats a fault as one line: `partition etcd-raft-0 | etcd-raft-1, etcd-raft-2`. */
 export function describeFault(fault: Fault): string {
-  const duration = fault.durationMs === undefined ? '' : ` for ${formatDuration(fault.durationMs)}`;
-  return `${faultTypeOf(fault.kind).describe(fault)}${duration}`;
+  const durationSuffix = fault.durationMs === undefined ? '' : ` for ${formatDuration(fault.durationMs)}`;
+  return `${faultTypeOf(fault.kind).describe(fault)}${durationSuffix}`;
 }
 
 /** Returns `1 hit` or `3 hits`, or undefined for a fault whose hits are not counted. */

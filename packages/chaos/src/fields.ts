@@ -74,7 +74,7 @@ export class FieldReader {
    * Reads an optional string that restricts what a fault matches, such as a namespace. An empty string is an
    * error, because it would select everything.
    */
-  filter<F extends string>(field: F, expectedText: string, pattern = /./): { readonly [name in F]?: string } {
+  readFilter<F extends string>(field: F, expectedText: string, pattern = /./): { readonly [name in F]?: string } {
     const value = this.take(field);
     if (value === undefined) return {};
     if (typeof value === 'string' && value.length > faultLimits.textLengthMax)
@@ -111,7 +111,7 @@ export class FieldReader {
     throw new FaultError(this.pathOf(field), `must be one of ${choices.join(', ')}, not ${show(value)}`);
   }
 
-  flag(field: string): boolean {
+  readFlag(field: string): boolean {
     const value = this.take(field);
     if (value === undefined || typeof value === 'boolean') return value === true;
     throw new FaultError(this.pathOf(field), `must be true or false, not ${show(value)}`);
@@ -142,7 +142,7 @@ export class FieldReader {
   }
 
   /** Reads a duration in either of two forms, for example `delayMs: 100` or `delay: 100ms`. */
-  duration<F extends string>(
+  readDuration<F extends string>(
     field: F,
     { least = 0, most = faultLimits.durationMsMax }: { readonly least?: number; readonly most?: number } = {},
   ): { readonly [name in `${F}Ms`]?: number } {

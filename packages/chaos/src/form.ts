@@ -8,7 +8,7 @@ export interface FaultField {
   readonly hint?: string;
   readonly initial: string;
   /** The field is only shown while the field `effect` has one of these values. */
-  readonly effects?: readonly string[];
+  readonly shownForEffects?: readonly string[];
   /**
    * Converts the entered text to fields of the fault spec. By default, the text sets the spec field with the
    * same name.
@@ -24,7 +24,7 @@ export interface FaultForm {
   submitText(values: Readonly<Record<string, string>>): string;
 }
 
-const fieldOfType =
+const makeFieldBuilder =
   (type: FaultField['type']) =>
   (name: string, label: string, hint: string, initial = ''): FaultField => ({
     name,
@@ -36,8 +36,8 @@ const fieldOfType =
 
 /** Builders for form fields, by input type. */
 export const input = {
-  text: fieldOfType('text'),
-  number: fieldOfType('number'),
+  text: makeFieldBuilder('text'),
+  number: makeFieldBuilder('number'),
   target: (initial: string): FaultField => ({ name: 'target', label: 'Component', type: 'target', initial }),
   flag: (name: string, label: string): FaultField => ({ name, label, type: 'flag', initial: '' }),
   choice(name: string, label: string, choices: readonly string[], initial = choices[0] ?? ''): FaultField {

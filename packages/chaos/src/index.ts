@@ -1,5 +1,5 @@
 export * from './api-fault.js';
-export { ArgumentError, canonicalName, type FaultOptions, hyphenated } from './arguments.js';
+export { ArgumentError, canonicalName, type FaultOptions, toKebabCase } from './arguments.js';
 export * from './components.js';
 export * from './composition.js';
 export * from './contract.js';

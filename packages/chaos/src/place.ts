@@ -39,8 +39,8 @@ export function requireTargetOf(value: unknown, path: string, acceptedCategories
   const target = typeof value === 'string' && value.length <= faultLimits.textLengthMax ? value : '';
   const tests = { components: isTarget, nodes: selectsNodes, pods: selectsPods };
   if (!acceptedCategories.some((category) => tests[category](target))) {
-    const forms = { components: targetForms, nodes: nodeForms, pods: podForms };
-    const expectedText = acceptedCategories.map((category) => forms[category]).join('; or ');
+    const helpByCategory = { components: targetForms, nodes: nodeForms, pods: podForms };
+    const expectedText = acceptedCategories.map((category) => helpByCategory[category]).join('; or ');
     throw new FaultError(path, `must be ${expectedText}, not ${show(value)}`);
   }
   const placement = parsePlacementTarget(target);

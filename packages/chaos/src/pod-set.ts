@@ -16,9 +16,9 @@ export function parsePodSet(input: unknown, path: string): PodSet {
   const fields = new FieldReader(value, path, 'pods');
   const podSet: PodSet = {
     namespace: 'default',
-    ...fields.filter('namespace', 'the name of a namespace', namespacePattern),
-    ...fields.filter('selector', 'a label selector such as app=db', /\S/),
-    ...fields.filter('name', 'the name of a pod', podNamePattern),
+    ...fields.readFilter('namespace', 'the name of a namespace', namespacePattern),
+    ...fields.readFilter('selector', 'a label selector such as app=db', /\S/),
+    ...fields.readFilter('name', 'the name of a pod', podNamePattern),
   };
   if (podSet.name !== undefined && podSet.selector !== undefined)
     throw new FaultError(fields.pathOf('selector'), 'set either a selector (app=db) or a name');

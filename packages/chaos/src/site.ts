@@ -34,7 +34,7 @@ export function componentsOnNode({ instanceNames }: Resolver, node: string): str
  * carries the connections of other nodes' pods.
  */
 export function componentsOnNodeNetwork(cluster: Resolver, node: string): string[] {
-  const facts = requireLookupResults(cluster).facts(node);
+  const facts = requireLookupResults(cluster).nodeFacts(node);
   return typeof facts !== 'string' && facts.sharesNetwork ? [node] : componentsOnNode(cluster, node);
 }
 
@@ -46,7 +46,7 @@ type NodeCapability = 'cut' | 'freeze' | 'crash';
 
 /** Returns why the node lacks the capability, or undefined if the node supports it. */
 export function unsupportedReason(cluster: Resolver, node: string, capability: NodeCapability): string | undefined {
-  const facts = requireLookupResults(cluster).facts(node);
+  const facts = requireLookupResults(cluster).nodeFacts(node);
   if (typeof facts === 'string') return facts;
   if (capability === 'cut') return facts.cutProblem && `${node} cannot drop packets: ${facts.cutProblem}`;
   if (capability === 'crash') return undefined;
@@ -55,7 +55,7 @@ export function unsupportedReason(cluster: Resolver, node: string, capability: N
 
 /** Returns the node's facts. Throws FaultError if the node lacks the capability. */
 export function requireAbility(cluster: Resolver, node: string, capability: NodeCapability): NodeFacts {
-  const facts = requireLookupResults(cluster).facts(node);
+  const facts = requireLookupResults(cluster).nodeFacts(node);
   if (typeof facts === 'string') throw new FaultError('fault.target', facts);
   const problem = unsupportedReason(cluster, node, capability);
   if (problem !== undefined) throw new FaultError('fault.target', problem);
@@ -87,7 +87,7 @@ export function podsByNode(
 
 /** Warns about pods that use the host's network, whose packets cannot be filtered separately. */
 export function uncutPodWarnings(cluster: Resolver, node: string): string[] {
-  const facts = requireLookupResults(cluster).facts(node);
+  const facts = requireLookupResults(cluster).nodeFacts(node);
   if (typeof facts === 'string' || !facts.sharesNetwork) return [];
   return facts.pods
     .filter(({ isRunning, hasOwnNetwork }) => isRunning && !hasOwnNetwork)

@@ -257,19 +257,19 @@ function simulateHistory(
   const planned = Array.from({ length: operationCount }, (_, index) => {
     const client = index % clientCount;
     const calledAtMs = (idleAtMs[client] ?? 0) + random();
-    const effectMs = calledAtMs + random() * 5;
-    const returnedAtMs = effectMs + random() * 5;
+    const effectAtMs = calledAtMs + random() * 5;
+    const returnedAtMs = effectAtMs + random() * 5;
     idleAtMs[client] = returnedAtMs;
-    return { number: index, client, calledAtMs, effectMs, returnedAtMs, draw: random() };
+    return { number: index, client, calledAtMs, effectMs: effectAtMs, returnedAtMs, draw: random() };
   }).sort((a, b) => a.effectMs - b.effectMs);
   const values = new Map<string, string>();
-  return planned.map(({ number: index, client, calledAtMs, returnedAtMs, draw }) => {
+  return planned.map(({ number: index, client, calledAtMs, returnedAtMs, draw: roll }) => {
     const key = `k${index % 3}`;
     const value = values.get(key);
-    const isLost = draw >= 0.5 && index % lostEvery === 0;
-    if (draw < 0.5) return timed(calledAtMs, returnedAtMs, read(value, key), `c${client}`);
+    const isLost = roll >= 0.5 && index % lostEvery === 0;
+    if (roll < 0.5) return timed(calledAtMs, returnedAtMs, read(value, key), `c${client}`);
     // Half of the lost operations took effect.
-    if (!isLost || draw < 0.75) values.set(key, `v${index}`);
+    if (!isLost || roll < 0.75) values.set(key, `v${index}`);
     return timed(calledAtMs, isLost ? lost : returnedAtMs, write(`v${index}`, key), `c${client}`);
   });
 }

@@ -91,7 +91,7 @@ export class KindClient<T extends KubeObject> {
     return this.#requestObject({
       method: 'POST',
       path: objectPath(this.kind, object.metadata.namespace),
-      body: encode(object),
+      body: encodeJson(object),
       ...context,
     });
   }
@@ -117,7 +117,7 @@ export class KindClient<T extends KubeObject> {
       path: `${objectPath(this.kind, target.namespace, target.name)}${subresource}`,
       query: { fieldManager, force: force === undefined ? undefined : String(force) },
       headers: { 'content-type': patchTypes[type] },
-      body: encode(patch),
+      body: encodeJson(patch),
       ...callContext,
     });
   }
@@ -137,7 +137,7 @@ export class KindClient<T extends KubeObject> {
     await this.#call({
       method: 'DELETE',
       path: objectPath(this.kind, target.namespace, target.name),
-      body: encode(options),
+      body: encodeJson(options),
       ...context,
     });
   }
@@ -147,7 +147,7 @@ export class KindClient<T extends KubeObject> {
     await this.#call({
       method: 'DELETE',
       path: objectPath(this.kind, namespace),
-      body: encode({ propagationPolicy: 'Background' }),
+      body: encodeJson({ propagationPolicy: 'Background' }),
       deadlineMs: 30_000,
       ...context,
     });
@@ -163,7 +163,7 @@ export class KindClient<T extends KubeObject> {
     return await this.#call({
       method: 'POST',
       path: `${objectPath(this.kind, target.namespace, target.name)}/${subresource}`,
-      body: encode(body),
+      body: encodeJson(body),
       ...context,
     });
   }
@@ -178,7 +178,7 @@ export class KindClient<T extends KubeObject> {
     await this.#call({
       method: 'PUT',
       path: `${objectPath(this.kind, target.namespace, target.name)}/${subresource}`,
-      body: encode(body),
+      body: encodeJson(body),
       ...context,
     });
   }
@@ -228,7 +228,7 @@ export class KindClient<T extends KubeObject> {
     return this.#requestObject({
       method: 'PUT',
       path: `${objectPath(this.kind, namespace, name)}${subresource}`,
-      body: encode(object),
+      body: encodeJson(object),
       ...context,
     });
   }
@@ -293,7 +293,7 @@ export class Client {
   async writeScale(kind: KindInfo, scale: Scale, context?: CallContext): Promise<Scale> {
     const { namespace, name } = scale.metadata;
     const path = `${objectPath(kind, namespace, name)}/scale`;
-    return asScale(await send(this.transport, { method: 'PUT', path, body: encode(scale), ...context }));
+    return asScale(await send(this.transport, { method: 'PUT', path, body: encodeJson(scale), ...context }));
   }
 
   /** Reads a PodMetricsList of metrics.k8s.io. This API is aggregated, so its kinds have no `KindInfo`. */
@@ -333,7 +333,7 @@ function isScale(value: unknown): value is Scale {
   return isKubeObject(value) && value.kind === 'Scale';
 }
 
-function encode(value: unknown): Uint8Array {
+function encodeJson(value: unknown): Uint8Array {
   return encoder.encode(jsonText(value));
 }
 

@@ -112,8 +112,8 @@ export async function runControllers<Base extends ControllerDependencies>(
     release: (kind) => informers.release(kind),
     stopping: signal,
   };
-  const enabled = controllers.filter(({ feature }) => !feature || hasFeature(dependencies.world, feature));
-  const started = enabled.map((controller) => {
+  const enabledControllers = controllers.filter(({ feature }) => !feature || hasFeature(dependencies.world, feature));
+  const started = enabledControllers.map((controller) => {
     const queue = new WorkQueue(dependencies.world, dependencies.queueMetrics?.observerFor(controller.name));
     const events = dependencies.events.forComponent(controller.eventSource ?? `${controller.name}-controller`);
     requested = new Map();

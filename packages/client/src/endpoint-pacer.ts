@@ -18,15 +18,15 @@ type SnapshotEndpoints = () => () => void;
  * rollout, the new pod's readiness triggers a sync, so the old pod receives connections for almost a second
  * after its SIGTERM.
  */
-export class EndpointPacer {
+export class EndpointSyncLimiter {
   readonly #world: PacedWorld;
   readonly #takeSnapshot: SnapshotEndpoints;
   readonly #timers = new Set<Timer>();
   #state: 'idle' | 'waiting' | 'requested' | 'stopped' = 'idle';
 
   /** Returns undefined if the cluster applies every change immediately. */
-  static createIfNeeded(world: PacedWorld, takeSnapshot: SnapshotEndpoints): EndpointPacer | undefined {
-    return world.isStrict || world.endpointDelayMs ? new EndpointPacer(world, takeSnapshot) : undefined;
+  static createIfNeeded(world: PacedWorld, takeSnapshot: SnapshotEndpoints): EndpointSyncLimiter | undefined {
+    return world.isStrict || world.endpointDelayMs ? new EndpointSyncLimiter(world, takeSnapshot) : undefined;
   }
 
   private constructor(world: PacedWorld, takeSnapshot: SnapshotEndpoints) {

@@ -21,7 +21,7 @@ export interface EventIdentity {
 
 interface KnownEvent {
   readonly name: string;
-  readonly firstMs: number;
+  readonly firstSeenAtMs: number;
   count: number;
 }
 
@@ -51,7 +51,7 @@ export class EventCorrelator {
   correlate(event: EventIdentity, nowMs: number, newName: () => string): CorrelatedEvent {
     if (nowMs - this.#prunedAtMs >= pruneIntervalMs) this.#prune(nowMs);
     const { message, key } = this.#combine(event, nowMs);
-    const record = this.#eventsByKey.get(key) ?? { name: newName(), firstMs: nowMs, count: 0 };
+    const record = this.#eventsByKey.get(key) ?? { name: newName(), firstSeenAtMs: nowMs, count: 0 };
     record.count += 1;
     this.#eventsByKey.put(key, record);
     return { message, record, dropped: !this.#takeToken(event.subject, nowMs) };

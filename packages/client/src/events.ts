@@ -31,7 +31,7 @@ interface RecorderOptions {
 export class EventRecorder {
   readonly #world: World;
   readonly #log: Logger;
-  readonly #events: KindClient<Event>;
+  readonly #eventClient: KindClient<Event>;
   readonly #source: { readonly component: string; readonly host?: string };
   readonly #options: RecorderOptions;
   readonly #children = new Map<string, EventRecorder>();
@@ -39,14 +39,14 @@ export class EventRecorder {
   #queue: { readonly object: KubeObject; readonly input: EventInput }[] = [];
   #lastNanos = 0n;
   #writing = false;
-  #dropped = 0;
+  #droppedCount = 0;
   #stopped = false;
 
   constructor(options: RecorderOptions) {
     this.#options = options;
     this.#world = options.world;
     this.#log = options.log;
-    this.#events = options.client.for<Event>(eventKind);
+    this.#eventClient = options.client.for<Event>(eventKind);
     this.#source =
       options.host === undefined
         ? { component: options.component }
@@ -56,7 +56,7 @@ export class EventRecorder {
   record(object: KubeObject, input: EventInput): void {
     if (this.#stopped) return;
     if (this.#queue.length >= queueMax) {
-      this.#dropped += 1;
+      this.#droppedCount += 1;
       return;
     }
     this.#queue.push({ object, input });
@@ -92,9 +92,9 @@ export class EventRecorder {
       }
     }
     this.#writing = false;
-    if (this.#dropped > 0)
-      this.#log.warn({ dropped: this.#dropped }, 'too many events at once; some were dropped');
-    this.#dropped = 0;
+    if (this.#droppedCount > 0)
+      this.#log.warn({ dropped: this.#droppedCount }, 'too many events at once; some were dropped');
+    this.#droppedCount = 0;
   }
 
   async #writeOne(object: KubeObject, input: EventInput): Promise<void> {
@@ -115,7 +115,7 @@ export class EventRecorder {
     if (record.count > 1) {
       const patch = { count: record.count, lastTimestamp: now, message };
       try {
-        await this.#events.patch({ namespace, name: record.name }, 'merge', patch, options);
+        await this.#eventClient.patch({ namespace, name: record.name }, 'merge', patch, options);
         return;
       } catch (error) {
         if (!isNotFound(error)) throw error; // The Event has expired or was deleted, so create it again.
@@ -125,8 +125,8 @@ export class EventRecorder {
     // As in client-go, a combined Event sets `source` but leaves the reporting fields empty.
     const combinedFields =
       message === input.message ? {} : { message, reportingComponent: '', reportingInstance: '' };
-    const repeated = record.count > 1 ? { count: record.count, firstTimestamp: timestamp(record.firstMs) } : {};
-    await this.#events.create({ ...event, ...combinedFields, ...repeated }, options);
+    const repeated = record.count > 1 ? { count: record.count, firstTimestamp: timestamp(record.firstSeenAtMs) } : {};
+    await this.#eventClient.create({ ...event, ...combinedFields, ...repeated }, options);
   }
 
   /**

@@ -8,7 +8,7 @@ const staleMs = 1_000;
 /** A component that has not responded for this long is slow. No caller waits longer for a check. */
 const slowMs = 250;
 /** A component that has not responded for this long is down. A busy machine can stall for seconds. */
-const downMs = 5_000;
+const downAfterMs = 5_000;
 
 export interface HealthTarget {
   readonly name: string;
@@ -35,7 +35,7 @@ export function wireProbes(context: WireContext, tls: TlsMaterial): OpenProbe {
       addresses: [address],
       tls,
       to: name,
-      lost: (_server, how) => failoverSteps.lost(name, how),
+      lost: (_server, reason) => failoverSteps.lost(name, reason),
       opened: () => failoverSteps.reached(name),
     });
     return {
@@ -43,7 +43,7 @@ export function wireProbes(context: WireContext, tls: TlsMaterial): OpenProbe {
         if (!client.connected && client.dialFailures > 0) return false;
         try {
           const request = { head: {}, payload: noBytes };
-          return (await client.request('debug.ready', request, { deadlineMs: downMs })).head === true;
+          return (await client.request('debug.ready', request, { deadlineMs: downAfterMs })).head === true;
         } catch (error) {
           if (error instanceof WireError) return false;
           throw error;
@@ -72,7 +72,7 @@ export class HealthChecks {
   }
 
   /** Replaces the list of components. */
-  follow(targets: readonly HealthTarget[]): void {
+  setTargets(targets: readonly HealthTarget[]): void {
     const addressByName = new Map(targets.map(({ name, address }) => [name, address]));
     for (const [name, { address, probe }] of this.#backendsByName) {
       if (addressByName.get(name)?.host === address.host && addressByName.get(name)?.port === address.port) continue;
@@ -93,7 +93,7 @@ export class HealthChecks {
     if (ageMs > refreshMs) {
       this.#checkedAtMs = nowMs;
       const checks = Promise.all([...this.#backendsByName.values()].map((backend) => backend.check(nowMs)));
-      if (ageMs > staleMs) this.#holdUntil(checks);
+      if (ageMs > staleMs) this.#deferCallbacksUntil(checks);
     }
     if (this.#waitingCallbacks === undefined) callback();
     else this.#waitingCallbacks.push(callback);
@@ -105,10 +105,10 @@ export class HealthChecks {
   }
 
   stop(): void {
-    this.follow([]);
+    this.setTargets([]);
   }
 
-  #holdUntil(checks: Promise<unknown>): void {
+  #deferCallbacksUntil(checks: Promise<unknown>): void {
     const callbacks = this.#waitingCallbacks ?? [];
     this.#waitingCallbacks = callbacks;
     const release = () => {

@@ -18,7 +18,7 @@ export {
   runControllers,
 } from './controllers.js';
 export { findCustomKind } from './custom-kinds.js';
-export { EndpointPacer } from './endpoint-pacer.js';
+export { EndpointSyncLimiter } from './endpoint-pacer.js';
 export { type EventInput, EventRecorder } from './events.js';
 export { type Health, HealthChecks, type OpenProbe, wireProbes } from './health-checks.js';
 export { type Index, Informer, type InformerHandlers, keyOf, splitKey } from './informer.js';

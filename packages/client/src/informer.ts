@@ -139,7 +139,7 @@ export class Informer<T extends KubeObject> {
   }
 
   /** Calls the handlers for all existing objects, then for changes. */
-  handle(handlers: InformerHandlers<T>): void {
+  addHandlers(handlers: InformerHandlers<T>): void {
     this.#handlers.push(handlers);
     for (const object of this.#objects.values()) handlers.changed?.(object, undefined, undefined);
   }

@@ -105,7 +105,7 @@ export class LeaderElector {
   #lease: Lease | undefined;
   /** The last holder that this instance has seen, even if that holder has released the lease. */
   #lastHolder: string | undefined;
-  #holder: { readonly address: string; readonly watch: ProcessWatch } | undefined;
+  #holderWatch: { readonly address: string; readonly watch: ProcessWatch } | undefined;
   #wakeUp = new AbortController();
   #runLoop: Promise<void> | undefined;
 
@@ -126,7 +126,7 @@ export class LeaderElector {
   }
 
   /** Call this when `isUrgent` has become true, so that the lease is shortened immediately. */
-  hurry(): void {
+  renewNow(): void {
     this.#wakeUp.abort();
   }
 
@@ -144,15 +144,15 @@ export class LeaderElector {
     while (!signal.aborted) {
       this.#wakeUp = new AbortController();
       const startedMs = world.clock.monotonicMs();
-      const held = await this.#tryAcquireOrRenew();
-      if (held) this.#renewedMs = startedMs;
+      const holdsLease = await this.#tryAcquireOrRenew();
+      if (holdsLease) this.#renewedMs = startedMs;
       const isPastDeadline = world.clock.monotonicMs() - this.#renewedMs >= electionTimes.renewDeadlineMs;
-      if (held && this.#leading === undefined) {
+      if (holdsLease && this.#leading === undefined) {
         log.info({ lease: this.#options.name, identity }, 'started leading');
         this.#hasLed = true;
         this.#leading = new AbortController();
         work = this.#options.lead(this.#leading.signal);
-      } else if (this.#leading !== undefined && !held && (isPastDeadline || this.#heldByAnother())) {
+      } else if (this.#leading !== undefined && !holdsLease && (isPastDeadline || this.#isHeldByAnother())) {
         log.warn({ lease: this.#options.name, identity }, 'stopped leading');
         recordLeaseLost(this.#options, isPastDeadline ? electionTimes.renewDeadlineMs : undefined);
         this.#leading.abort();
@@ -161,7 +161,7 @@ export class LeaderElector {
       }
       await sleepQuietly(
         world,
-        held ? this.#holderTimings().renewPeriodMs : this.#pauseMs(),
+        holdsLease ? this.#holderTimings().renewPeriodMs : this.#pauseMs(),
         this.#wakeUp.signal,
       );
     }
@@ -189,13 +189,13 @@ export class LeaderElector {
       this.#initialRetryDelayMs = Math.min(retryPeriodMs, this.#initialRetryDelayMs + initialRetryStepMs);
       return this.#initialRetryDelayMs;
     }
-    const remainingMs = this.#heldByAnother() ? this.#untilExpiryMs() : 0;
+    const remainingMs = this.#isHeldByAnother() ? this.#untilExpiryMs() : 0;
     const isShort = this.#leaseDurationMs() <= urgentTimes.leaseDurationMs;
     const pollMs = isShort ? urgentTimes.leaseDurationMs / 4 : timingsOf(this.#options.world).leaseLookMs;
     return remainingMs > 0 ? Math.min(pollMs, remainingMs + 1) : retryPeriodMs;
   }
 
-  #heldByAnother(): boolean {
+  #isHeldByAnother(): boolean {
     const holder = this.#lease?.spec?.holderIdentity ?? '';
     return holder !== '' && holder !== this.#options.identity;
   }
@@ -203,12 +203,12 @@ export class LeaderElector {
   async #tryAcquireOrRenew(): Promise<boolean> {
     try {
       if (this.#leading !== undefined && (await this.#renewCachedLease())) return true;
-      const lease = await this.#get();
+      const lease = await this.#getLease();
       if (lease === undefined) return await this.#createLease();
       this.#observe(lease);
-      if (this.#heldByAnother() && this.#untilExpiryMs() > 0 && !(await this.#holderExited())) return false;
+      if (this.#isHeldByAnother() && this.#untilExpiryMs() > 0 && !(await this.#hasHolderExited())) return false;
       const expiredAfterMs = this.#untilExpiryMs() > 0 ? undefined : this.#leaseDurationMs();
-      const takeover = { previousHolder: this.#lastHolder, isReleased: !this.#heldByAnother(), expiredAfterMs };
+      const takeover = { previousHolder: this.#lastHolder, isReleased: !this.#isHeldByAnother(), expiredAfterMs };
       const timeMs = this.#options.tracer?.nowMs();
       this.#observe(await this.#leases.update(this.#withSelfAsHolder(lease), this.#callOptions()));
       if (this.#leading === undefined)
@@ -229,7 +229,7 @@ export class LeaderElector {
    * Renews the lease without reading it first. Returns false if another instance has written or deleted it.
    */
   async #renewCachedLease(): Promise<boolean> {
-    if (this.#lease === undefined || this.#heldByAnother()) return false;
+    if (this.#lease === undefined || this.#isHeldByAnother()) return false;
     try {
       this.#observe(await this.#leases.update(this.#withSelfAsHolder(this.#lease), this.#callOptions()));
       return true;
@@ -244,8 +244,8 @@ export class LeaderElector {
    * listening when it wrote the lease, so a refused connection afterwards proves that it has exited. An
    * earlier refusal could come from a restarted holder that was not listening yet.
    */
-  async #holderExited(): Promise<boolean> {
-    return (await this.#holder?.watch.confirmExited()) === true;
+  async #hasHolderExited(): Promise<boolean> {
+    return (await this.#holderWatch?.watch.confirmExited()) === true;
   }
 
   /** Sets the request's timeout, so that a holder learns of a failed renewal by the renew deadline. */
@@ -256,12 +256,12 @@ export class LeaderElector {
     return { deadlineMs: Math.max(1, renewDeadlineMs - sinceMs) };
   }
 
-  async #get(): Promise<Lease | undefined> {
+  async #getLease(): Promise<Lease | undefined> {
     try {
       const { signal } = this.#stopping;
       // A standby may read an old state of the Lease from the apiserver's cache, which saves a request to the
       // store. If it claims the Lease because of that state, the write is refused.
-      const mayBeOld = this.#leading === undefined && this.#heldByAnother();
+      const mayBeOld = this.#leading === undefined && this.#isHeldByAnother();
       const resourceVersion = mayBeOld ? '0' : undefined;
       return await this.#leases.get(namespace, this.#options.name, {
         ...this.#callOptions(),
@@ -313,15 +313,15 @@ export class LeaderElector {
     const version = lease.metadata.resourceVersion ?? '';
     const atMs = this.#observedTime.look();
     if (this.#observed?.version !== version) this.#observed = { version, atMs };
-    this.#watchHolder(this.#heldByAnother() ? lease : undefined);
+    this.#watchHolder(this.#isHeldByAnother() ? lease : undefined);
   }
 
   #watchHolder(lease: Lease | undefined): void {
     if (!timingsOf(this.#options.world).noticesEndedProcesses) return;
     const address = lease && annotationOfHolder(lease, holderAddressKey);
-    if (this.#holder?.address === address) return;
-    this.#holder?.watch.close();
-    this.#holder = undefined;
+    if (this.#holderWatch?.address === address) return;
+    this.#holderWatch?.watch.close();
+    this.#holderWatch = undefined;
     const { watchable } = this.#options;
     const [, host, port = ''] = /^([\w.-]+):(\d{1,5})$/.exec(address ?? '') ?? [];
     if (watchable === undefined || address === undefined || host === undefined || Number(port) > 65_535)
@@ -329,9 +329,9 @@ export class LeaderElector {
     const watch = watchable.watch({
       address: { host, port: Number(port) },
       to: this.#lastHolder ?? '',
-      ended: () => this.#wakeUp.abort(),
+      onExit: () => this.#wakeUp.abort(),
     });
-    this.#holder = { address, watch };
+    this.#holderWatch = { address, watch };
   }
 
   /** Time until the lease expires; 0 or less if it has expired. */

@@ -1,7 +1,7 @@
 // Records leader election events as trace steps, each with its possible causes. Incident reports are built
 // from these steps.
 
-import { failureOf, type StepCause, type Subject, formatSeconds, type Tracer } from '@kubelab/telemetry';
+import { failureCauseOf, type StepCause, type Subject, formatSeconds, type Tracer } from '@kubelab/telemetry';
 
 /**
  * If a Lease expires within this time after its holder stopped leading, the two events belong to the same
@@ -57,7 +57,7 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
     subject,
     text: `finds the Lease ${name} free: its holder ${previousHolder} ${reason}`,
     causes: [
-      { ...failureOf(previousHolder), inferred: hasExpired ? true : undefined },
+      { ...failureCauseOf(previousHolder), inferred: hasExpired ? true : undefined },
       { ...previousLossCause, subject: `component/${previousHolder}`, withinMs: outageMs, inferred: true },
     ],
     wait,
@@ -82,7 +82,7 @@ export function recordLeaseLost({ tracer, name, identity }: Elector, deadlineMs:
     targets: [identity],
     text: `is no longer active: ${isLate ? `it could not renew the Lease ${name}` : 'another instance holds its Lease'}`,
     causes: [
-      { ...failureOf(identity), inferred: true },
+      { ...failureCauseOf(identity), inferred: true },
       inferredCause('connection.lost', `link/${identity}/apiserver`),
       inferredCause('raft.steppedDown', 'component/etcd-raft'),
       inferredCause('raft.leaderLost', 'component/etcd-raft'),

@@ -13,7 +13,7 @@ export interface ProcessWatch {
    * When the process was first found to have exited (monotonic time). Undefined while it
    * runs, or while nothing is known.
    */
-  readonly endedAtMs: number | undefined;
+  readonly exitedAtMs: number | undefined;
   /** Whether the process has ever responded during this watch. */
   readonly hasResponded: boolean;
   /**
@@ -35,7 +35,7 @@ interface ProcessWatchOptions {
   /** Name of the component, for traces and link faults. */
   readonly to: string;
   /** Called each time the process is found to have exited. */
-  readonly ended?: () => void;
+  readonly onExit?: () => void;
 }
 
 export type WatchProcess = (options: Omit<ProcessWatchOptions, 'tls'>) => ProcessWatch;
@@ -61,9 +61,9 @@ export function watchableProcess(
 }
 
 function watchProcess(context: WireContext, options: ProcessWatchOptions): ProcessWatch {
-  const { address, tls, to, ended } = options;
+  const { address, tls, to, onExit } = options;
   const { clock, network } = context.world;
-  let endedAtMs: number | undefined;
+  let exitedAtMs: number | undefined;
   let hasResponded = false;
   const client = dialWire(context, {
     addresses: [address],
@@ -72,18 +72,18 @@ function watchProcess(context: WireContext, options: ProcessWatchOptions): Proce
     onRefused: () => {
       // Ignore "connection refused" while a fault blocks the link. A node that is cut off or powered off must
       // look unresponsive, as on a real network.
-      if (endedAtMs !== undefined || context.links.fault(to, 'hello')?.blocked === true) return;
-      endedAtMs = clock.monotonicMs();
-      ended?.();
+      if (exitedAtMs !== undefined || context.links.faultFor(to, 'hello')?.blocked === true) return;
+      exitedAtMs = clock.monotonicMs();
+      onExit?.();
     },
     opened: () => {
-      endedAtMs = undefined;
+      exitedAtMs = undefined;
       hasResponded = true;
     },
   });
   return {
-    get endedAtMs() {
-      return endedAtMs;
+    get exitedAtMs() {
+      return exitedAtMs;
     },
     get hasResponded() {
       return hasResponded;
@@ -92,7 +92,7 @@ function watchProcess(context: WireContext, options: ProcessWatchOptions): Proce
       return client.connected;
     },
     confirmExited: async () => {
-      if (endedAtMs === undefined) return false;
+      if (exitedAtMs === undefined) return false;
       try {
         const connection = await network.connect({
           address,

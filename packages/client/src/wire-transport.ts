@@ -36,7 +36,7 @@ export function connectApiserver(
     to: 'apiserver',
     describe: describeApiMessage,
     reveal: (_method, { head, payload }) => apiRequestContent(parseRequestHead(head), payload),
-    lost: (server, how) => failoverSteps.lost(server, how),
+    lost: (server, reason) => failoverSteps.lost(server, reason),
     opened: () => failoverSteps.reached(client.server),
   });
   return apiTransportOver(context, client);

@@ -13,7 +13,7 @@ const noTraces: readonly Traceparent[] = [];
 /** The traces of the events that added a key to the queue. */
 export interface Cause {
   readonly trace: Traceparent;
-  readonly earlier: readonly Traceparent[];
+  readonly earlierTraces: readonly Traceparent[];
 }
 
 /**
@@ -28,7 +28,7 @@ export class WorkQueue {
   readonly #dirty = new Set<string>();
   readonly #processing = new Set<string>();
   readonly #failureCounts = new Map<string, number>();
-  readonly #delayed = new Map<string, { readonly atMs: number; readonly timer: Timer }>();
+  readonly #delayedKeys = new Map<string, { readonly atMs: number; readonly timer: Timer }>();
   readonly #traces = new Map<string, Cause>();
   #waiters: ((key: string | undefined) => void)[] = [];
   readonly #observer: QueueObserver | undefined;
@@ -56,14 +56,14 @@ export class WorkQueue {
   addAfter(key: string, delayMs: number, trace?: Traceparent): void {
     if (this.#stopped) return;
     const atMs = this.#world.clock.monotonicMs() + delayMs;
-    const existingDelay = this.#delayed.get(key);
+    const existingDelay = this.#delayedKeys.get(key);
     if (existingDelay !== undefined && existingDelay.atMs <= atMs) return;
     existingDelay?.timer.cancel();
-    const due = () => {
-      this.#delayed.delete(key);
+    const onDue = () => {
+      this.#delayedKeys.delete(key);
       this.add(key, trace);
     };
-    this.#delayed.set(key, { atMs, timer: this.#world.timers.setTimeout(due, delayMs) });
+    this.#delayedKeys.set(key, { atMs, timer: this.#world.timers.setTimeout(onDue, delayMs) });
   }
 
   /** Adds the key again, with a longer delay after each consecutive failure. */
@@ -98,9 +98,9 @@ export class WorkQueue {
 
   #recordTrace(key: string, trace: Traceparent): void {
     const existingCause = this.#traces.get(key);
-    if (existingCause === undefined || !isSampled(existingCause.trace)) this.#traces.set(key, { trace, earlier: noTraces });
+    if (existingCause === undefined || !isSampled(existingCause.trace)) this.#traces.set(key, { trace, earlierTraces: noTraces });
     else if (isSampled(trace) && trace !== existingCause.trace)
-      this.#traces.set(key, { trace, earlier: [...existingCause.earlier.slice(1 - linkedTracesMax), existingCause.trace] });
+      this.#traces.set(key, { trace, earlierTraces: [...existingCause.earlierTraces.slice(1 - linkedTracesMax), existingCause.trace] });
   }
 
   done(key: string): void {
@@ -111,8 +111,8 @@ export class WorkQueue {
 
   stop(): void {
     this.#stopped = true;
-    for (const { timer } of this.#delayed.values()) timer.cancel();
-    this.#delayed.clear();
+    for (const { timer } of this.#delayedKeys.values()) timer.cancel();
+    this.#delayedKeys.clear();
     for (const waiter of this.#waiters.splice(0)) waiter(undefined);
   }
 
@@ -189,10 +189,10 @@ async function reconcileOne(
       queue.forget(key);
       return;
     }
-    const expected =
+    const isExpectedError =
       error instanceof ApiError &&
       (error.code === 409 || error.code === 404 || error.code >= 500 || isReplaced(error));
-    if (expected) log.debug({ controller: name, key, trace, error: error.message }, 'reconcile is retried');
+    if (isExpectedError) log.debug({ controller: name, key, trace, error: error.message }, 'reconcile is retried');
     else log.error({ controller: name, key, trace, error }, 'reconcile failed; it is retried');
     queue.retry(key, trace);
   } finally {
@@ -219,7 +219,7 @@ function reconcileSpan(
   if (span === undefined) return undefined;
   span.rename(`reconcile ${name}`);
   span.set('k8s.object', key);
-  for (const earlier of cause?.earlier ?? noTraces) span.link(earlier);
+  for (const earlierTrace of cause?.earlierTraces ?? noTraces) span.link(earlierTrace);
   return span;
 }
 

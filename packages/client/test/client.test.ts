@@ -71,15 +71,15 @@ t.test('a response of an unexpected shape causes an ApiError', async (t) => {
 });
 
 t.test("an ApiError carries the response's Status, or uses a non-Status body as its message", async (t) => {
-  const errorOf = (body: unknown, code: number) =>
+  const getListError = (body: unknown, code: number) =>
     respondingWith(body, code)
       .pods.list()
       .catch((error) => error);
   const { status } = statusErrors.badRequest('no');
-  t.strictSame((await errorOf(status, 400)).status, status);
-  t.match(await errorOf({ proxy: 'down' }, 502), { code: 502, message: '{"proxy":"down"}' });
+  t.strictSame((await getListError(status, 400)).status, status);
+  t.match(await getListError({ proxy: 'down' }, 502), { code: 502, message: '{"proxy":"down"}' });
   for (const reason of ['Conflict', 'NotFound', 'AlreadyExists']) {
-    const error = await errorOf({ ...status, reason }, 409);
+    const error = await getListError({ ...status, reason }, 409);
     t.strictSame([isConflict(error), isNotFound(error)], [reason === 'Conflict', reason === 'NotFound']);
   }
 });

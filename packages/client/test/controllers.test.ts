@@ -60,8 +60,8 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
       const released = informer(podKind);
       t.equal(informer(podKind), released);
       release(podKind);
-      released.handle({ deleted: () => observations.push('released') });
-      informer(podKind).handle({ deleted: () => observations.push('deleted') });
+      released.addHandlers({ deleted: () => observations.push('released') });
+      informer(podKind).addHandlers({ deleted: () => observations.push('deleted') });
       queue.add('key');
       return async () => void observations.push(`${informer(podKind).size} pods`);
     },
@@ -73,7 +73,7 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
   api.remove('pods', 'a');
   await host.advanceTime(1);
   stopping.abort();
-  await host.finish(Promise.all([controllersDone, runControllers([controller], dependencies, stopping.signal)]));
+  await host.runUntilSettled(Promise.all([controllersDone, runControllers([controller], dependencies, stopping.signal)]));
   api.remove('pods', 'b');
   await host.advanceTime(1);
   t.strictSame([observations, host.logged], [['2 pods', 'deleted'], []]);

@@ -1,6 +1,6 @@
 import { createSimulation, type World } from '@kubelab/world';
 import t from 'tap';
-import { EndpointPacer } from '../src/endpoint-pacer.js';
+import { EndpointSyncLimiter } from '../src/endpoint-pacer.js';
 
 /**
  * Simulates endpoint changes at the given times, and returns the resulting syncs. "3 at 1.0" means that the
@@ -16,7 +16,7 @@ async function syncsOf(
   const startedMs = world.clock.monotonicMs();
   const syncs: string[] = [];
   let version = 0;
-  const pacer = EndpointPacer.createIfNeeded(world, () => {
+  const pacer = EndpointSyncLimiter.createIfNeeded(world, () => {
     const capturedCount = version;
     return () => syncs.push(`${capturedCount} at ${((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1)}`);
   });

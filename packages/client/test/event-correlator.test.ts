@@ -8,16 +8,16 @@ const nameGenerator = () => {
     return `event-${counter}`;
   };
 };
-const event = (message: string, subject = 'web', reason = 'Failed') => ({ subject, reason, message });
+const makeEvent = (message: string, subject = 'web', reason = 'Failed') => ({ subject, reason, message });
 
 t.test('a repeated event increases its count', async (t) => {
   const correlator = new EventCorrelator();
   const generateName = nameGenerator();
-  const firstResult = correlator.correlate(event('no'), 0, generateName);
+  const firstResult = correlator.correlate(makeEvent('no'), 0, generateName);
   t.strictSame([firstResult.message, firstResult.record.count, firstResult.record.name], ['no', 1, 'event-1']);
-  const secondResult = correlator.correlate(event('no'), 1_000, generateName);
+  const secondResult = correlator.correlate(makeEvent('no'), 1_000, generateName);
   t.strictSame([secondResult.record.count, secondResult.record.name], [2, 'event-1']);
-  const otherReasonResult = correlator.correlate(event('no', 'web', 'Pulled'), 1_000, generateName);
+  const otherReasonResult = correlator.correlate(makeEvent('no', 'web', 'Pulled'), 1_000, generateName);
   t.strictSame(
     [otherReasonResult.record.count, otherReasonResult.record.name],
     [1, 'event-2'],
@@ -31,7 +31,7 @@ t.test(
     const correlator = new EventCorrelator();
     const generateName = nameGenerator();
     const results = Array.from({ length: 12 }, (_, index) =>
-      correlator.correlate(event(`pod ${index}`), index * 1_000, generateName),
+      correlator.correlate(makeEvent(`pod ${index}`), index * 1_000, generateName),
     );
     t.strictSame(
       results.slice(0, 9).map(({ message }) => message),
@@ -43,7 +43,7 @@ t.test(
     );
     t.strictSame(new Set(results.slice(9).map(({ record }) => record.name)).size, 1);
     t.equal(results[11]?.record.count, 3);
-    const unrelated = correlator.correlate(event('pod 0', 'db'), 12_000, generateName);
+    const unrelated = correlator.correlate(makeEvent('pod 0', 'db'), 12_000, generateName);
     t.equal(unrelated.message, 'pod 0', 'events of another object are not combined');
   },
 );
@@ -51,9 +51,9 @@ t.test(
 t.test('after ten minutes without similar events, events are written one by one again', async (t) => {
   const correlator = new EventCorrelator();
   const generateName = nameGenerator();
-  for (let index = 0; index < 11; index += 1) correlator.correlate(event(`pod ${index}`), 0, generateName);
-  t.match(correlator.correlate(event('pod 11'), 599_000, generateName).message, /^\(combined/);
-  t.equal(correlator.correlate(event('pod 12'), 599_000 + 600_001, generateName).message, 'pod 12');
+  for (let index = 0; index < 11; index += 1) correlator.correlate(makeEvent(`pod ${index}`), 0, generateName);
+  t.match(correlator.correlate(makeEvent('pod 11'), 599_000, generateName).message, /^\(combined/);
+  t.equal(correlator.correlate(makeEvent('pod 12'), 599_000 + 600_001, generateName).message, 'pod 12');
 });
 
 t.test(
@@ -61,14 +61,14 @@ t.test(
   async (t) => {
     const correlator = new EventCorrelator();
     const generateName = nameGenerator();
-    const written = (atMs: number) => !correlator.correlate(event('again'), atMs, generateName).dropped;
+    const written = (atMs: number) => !correlator.correlate(makeEvent('again'), atMs, generateName).dropped;
     const initialBurst = Array.from({ length: 40 }, () => written(0)).filter(Boolean);
     t.equal(initialBurst.length, 25);
     t.equal(written(299_000), false);
     t.equal(written(300_000), true);
     t.equal(written(300_001), false);
-    t.equal(correlator.correlate(event('again', 'db'), 0, generateName).dropped, false, 'the limit is per object');
-    t.equal(correlator.correlate(event('again'), 600_000, generateName).record.count, 44);
+    t.equal(correlator.correlate(makeEvent('again', 'db'), 0, generateName).dropped, false, 'the limit is per object');
+    t.equal(correlator.correlate(makeEvent('again'), 600_000, generateName).record.count, 44);
   },
 );
 

@@ -8,7 +8,7 @@ import { serveGateway } from '../src/program/gateway.adapter.js';
 import { tls } from './loopback-tls.js';
 import { jsonLine, readAll, reply, ScriptedTransport, simulatedHost, streamOf, textOf } from './support.js';
 
-const get = { method: 'GET', path: '/api/v1/pods' } as const;
+const listPodsRequest = { method: 'GET', path: '/api/v1/pods' } as const;
 const trustedCa = { 'certificate-authority-data': btoa(tls.caPem) };
 
 /**
@@ -55,13 +55,13 @@ t.test('a request arrives with its query, body, trace and headers, but without c
 t.test('the gateway forwards unknown tokens, and rejects requests without a token', async (t) => {
   for (const token of ['owl', 'longer']) {
     const { api, transport } = await connectToGateway(t, { token });
-    await transport.request(get);
+    await transport.request(listPodsRequest);
     t.equal(api.requests[0]?.headers?.authorization, `Bearer ${token}`);
   }
   const { api, transport, logged, advanceTime } = await connectToGateway(t, {});
   for (const pauseMs of [20_000, 20_000, 20_000]) {
     await advanceTime(pauseMs);
-    t.equal((await transport.request(get)).code, 401);
+    t.equal((await transport.request(listPodsRequest)).code, 401);
   }
   t.strictSame([api.requests, logged.length], [[], 2], 'the client warns every 30 s');
   await t.rejects(connectToGateway(t, { token: 'two words' }), /credentials cannot be used/);
@@ -80,7 +80,7 @@ t.test('a token file is read again after a minute, and invalid content is ignore
   ] as const) {
     await world.disk.writeFileAtomic('/token', fileContent);
     await advanceTime(pauseMs);
-    await transport.request(get);
+    await transport.request(listPodsRequest);
     t.equal(api.requests.pop()?.headers?.authorization, `Bearer ${token}`);
   }
   t.match(logged, [/cannot be read again/]);
@@ -90,12 +90,12 @@ t.test('a 403 is logged only if the request was for a Lease', async (t) => {
   const { api, transport, logged } = await connectToGateway(t);
   const lease = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/lock';
   for (const [path, code, warnings] of [
-    [get.path, 403, 0],
+    [listPodsRequest.path, 403, 0],
     [lease, 200, 0],
     [lease, 403, 1],
   ] as const) {
     api.onRequest = () => reply({}, code);
-    await transport.request({ ...get, path });
+    await transport.request({ ...listPodsRequest, path });
     t.equal(logged.length, warnings);
   }
 });
@@ -103,7 +103,7 @@ t.test('a 403 is logged only if the request was for a Lease', async (t) => {
 t.test('watches and followed logs are streamed, and end when the upstream stream fails', async (t) => {
   const { api, transport } = await connectToGateway(t);
   api.onStream = () => streamOf([jsonLine(1), jsonLine(2)]);
-  const readStream = async (request: object) => (await readAll(transport.stream({ ...get, ...request }))).join('');
+  const readStream = async (request: object) => (await readAll(transport.stream({ ...listPodsRequest, ...request }))).join('');
   for (const request of [
     { query: { watch: 'true' } },
     { query: { follow: '1' } },
@@ -112,14 +112,14 @@ t.test('watches and followed logs are streamed, and end when the upstream stream
     t.equal(await readStream(request), '1\n2\n');
   t.equal(await readStream({ query: { watch: 'false' } }), '{}\n');
   api.onStream = () => streamOf([jsonLine(1), statusErrors.serviceUnavailable('gone')], 410);
-  const { code, body } = await transport.request({ ...get, query: { watch: '1' } });
+  const { code, body } = await transport.request({ ...listPodsRequest, query: { watch: '1' } });
   t.strictSame([code, textOf(body)], [410, '1\n']);
 });
 
 t.test('request bodies are limited to 4 MiB', async (t) => {
   const { api, transport } = await connectToGateway(t);
   const post = async (size: number) =>
-    (await transport.request({ ...get, method: 'POST', body: new Uint8Array(size) })).code;
+    (await transport.request({ ...listPodsRequest, method: 'POST', body: new Uint8Array(size) })).code;
   t.strictSame([await post(2 ** 22), await post(2 ** 22 + 1)], [200, 413]);
   t.strictSame(
     api.requests.map(({ body }) => body?.length),
@@ -137,11 +137,11 @@ t.test('a request aborted after sending fails with 504, and an untrusted server 
       return reply({});
     };
   });
-  await t.rejects(transport.request({ signal: abortController.signal, ...get }), { code: 504 });
+  await t.rejects(transport.request({ signal: abortController.signal, ...listPodsRequest }), { code: 504 });
   await t.resolves(forwardedRequestAborted, 'the gateway also cancels the forwarded request');
-  await t.rejects(transport.request({ signal: abortController.signal, ...get }), /aborted/);
+  await t.rejects(transport.request({ signal: abortController.signal, ...listPodsRequest }), /aborted/);
   t.strictSame([logged, api.requests.length], [[], 1]);
   const untrusted = await connectToGateway(t, { token: 'own' }, {});
-  await t.rejects(untrusted.transport.request(get), { code: 503 });
+  await t.rejects(untrusted.transport.request(listPodsRequest), { code: 503 });
   t.match(untrusted.logged, [/cannot be reached/]);
 });

@@ -7,21 +7,21 @@ const makeTarget = (name: string, host = name, port = 1) => ({ name, address: { 
 
 t.test('a paused component is slow, then down, and healthy again when it responds', async (t) => {
   const host = simulatedHost();
-  const { simulation, world, tls, advanceTime, finish } = host;
+  const { simulation, world, tls, advanceTime, runUntilSettled } = host;
   for (const name of ['ready', 'starting']) {
     const services = [{ unary: { 'debug.ready': () => ({ head: name === 'ready', payload: noBytes }) } }];
-    await finish(
+    await runUntilSettled(
       serveWire(simulatedHost(name, simulation), { address: makeTarget(name).address, tls, services }),
     );
   }
   const healthChecks = new HealthChecks(world, wireProbes(host, tls));
   const componentNames = ['ready', 'starting', 'absent'];
-  healthChecks.follow(componentNames.map((name) => makeTarget(name)));
+  healthChecks.setTargets(componentNames.map((name) => makeTarget(name)));
   // Advances time, then returns the health of the three components in the order of `componentNames`. "well" means
   // healthy.
   const healthAfter = async (durationMs: number) => {
     await advanceTime(durationMs);
-    await finish(new Promise<void>((resolve) => healthChecks.whenFresh(resolve)));
+    await runUntilSettled(new Promise<void>((resolve) => healthChecks.whenFresh(resolve)));
     return componentNames.map((name) => healthChecks.healthOf(name)).join(' ');
   };
   t.equal(await healthAfter(100), 'well down down');
@@ -44,7 +44,7 @@ t.test(
       return true;
     };
     const healthChecks = new HealthChecks(world, () => ({ check, close: () => undefined }));
-    healthChecks.follow([makeTarget('a')]);
+    healthChecks.setTargets([makeTarget('a')]);
     for (const [pauseMs, expected] of [
       [0, 'check result well'],
       [400, 'well'],
@@ -66,8 +66,8 @@ t.test('a probe is replaced only if the address changes', async (t) => {
     probes.push(`+${name}`);
     return { check: async () => true, close: () => probes.push(`-${name}`) };
   });
-  healthChecks.follow([makeTarget('a'), makeTarget('b'), makeTarget('c')]);
-  healthChecks.follow([makeTarget('a'), makeTarget('b', 'other'), makeTarget('c', 'c', 2)]);
+  healthChecks.setTargets([makeTarget('a'), makeTarget('b'), makeTarget('c')]);
+  healthChecks.setTargets([makeTarget('a'), makeTarget('b', 'other'), makeTarget('c', 'c', 2)]);
   healthChecks.stop();
   t.equal(probes.join(' '), '+a +b +c -b -c +b +c -a -b -c');
 });

@@ -43,7 +43,7 @@ t.test('a watch resumes after its last event or bookmark, and lists again only a
     return streams.shift() ?? streamOf([]);
   };
   const changes: string[] = [];
-  informer.handle({
+  informer.addHandlers({
     changed: (now) => changes.push(`+${keyOf(now)}`),
     deleted: (deletedPod) => changes.push(`-${keyOf(deletedPod)}`),
   });
@@ -89,10 +89,10 @@ t.test('handlers and indexes added after the sync get the existing objects and l
   const informer = new Informer(new Client(api), podKind, host);
   for (const name of 'abc') api.put('pods', makePod(name, { finalizers: ['x', 'y'] }));
   informer.start();
-  await host.finish(informer.whenSynced());
-  await host.finish(Promise.all([informer.whenSynced(), informer.whenSettled()]));
+  await host.runUntilSettled(informer.whenSynced());
+  await host.runUntilSettled(Promise.all([informer.whenSynced(), informer.whenSettled()]));
   const changedKeys: string[] = [];
-  informer.handle({ changed: (object) => changedKeys.push(keyOf(object)) });
+  informer.addHandlers({ changed: (object) => changedKeys.push(keyOf(object)) });
   const index = informer.index(({ metadata }) => metadata.finalizers ?? []);
   api.put('pods', makePod('a', { finalizers: ['y', 'z'] }));
   api.remove('pods', 'c');

@@ -13,7 +13,7 @@ const makeConfigMap = (name: string, uid: string, version: number): ConfigMap =>
   metadata: { name, namespace: 'default', uid, resourceVersion: String(version) },
 });
 /** A watch response that fails immediately with 410, because the resourceVersion is too old. */
-const expired: ApiStream = {
+const expiredWatch: ApiStream = {
   code: 410,
   headers: {},
   cancel: () => undefined,
@@ -36,14 +36,14 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
   const makeList = () => ({ kind: 'ConfigMapList', metadata: { resourceVersion: '9' }, items: stored });
   const transport: ApiTransport = {
     request: async () => ({ code: 200, headers: {}, body: encode(makeList()) }),
-    stream: async () => expired,
+    stream: async () => expiredWatch,
     close: async () => undefined,
   };
   const informer = new Informer<ConfigMap>(new Client(transport), configMapKind, { world, log });
   // Each entry is NAME/UID, prefixed with "+" for an addition, "~" for an update and "-" for a deletion.
   const changes: string[] = [];
   const describe = ({ metadata }: ConfigMap) => `${metadata.name}/${metadata.uid}`;
-  informer.handle({
+  informer.addHandlers({
     changed: (now, old) => changes.push(old === undefined ? `+${describe(now)}` : `~${describe(now)}`),
     deleted: (old) => changes.push(`-${describe(old)}`),
   });
@@ -99,7 +99,7 @@ t.test('items without kind and apiVersion inherit both fields from their list', 
   const list = { apiVersion: 'v1', kind: 'ConfigMapList', metadata: {}, items: [{ metadata }] };
   const client = new Client({
     request: async () => ({ code: 200, headers: {}, body: encode(list) }),
-    stream: async () => expired,
+    stream: async () => expiredWatch,
     close: async () => undefined,
   });
   t.strictSame((await client.for(configMapKind).list()).items, [makeConfigMap('plain', 'a', 1)]);

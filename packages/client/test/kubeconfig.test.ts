@@ -9,7 +9,7 @@ const pem = (name: string) => `-----BEGIN ${name}-----`;
  * user, and at the top level.
  */
 async function writeAndReadKubeconfig({ cluster = {}, user = {}, top = {} }) {
-  const { world, finish } = simulatedHost();
+  const { world, runUntilSettled } = simulatedHost();
   const config = {
     'current-context': 'lab',
     contexts: [{ name: 'other' }, { name: 'lab', context: { cluster: 'c', user: 'u' } }],
@@ -17,10 +17,10 @@ async function writeAndReadKubeconfig({ cluster = {}, user = {}, top = {} }) {
     users: [{ name: 'u', user }],
     ...top,
   };
-  await finish(world.disk.makeDirectory('/kube'));
-  await finish(world.disk.writeFileAtomic('/kube/config', JSON.stringify(config)));
-  await finish(world.disk.writeFileAtomic('/kube/a.pem', pem('FILE')));
-  return finish(readKubeconfig(world.disk, '/kube/config'));
+  await runUntilSettled(world.disk.makeDirectory('/kube'));
+  await runUntilSettled(world.disk.writeFileAtomic('/kube/config', JSON.stringify(config)));
+  await runUntilSettled(world.disk.writeFileAtomic('/kube/a.pem', pem('FILE')));
+  return runUntilSettled(readKubeconfig(world.disk, '/kube/config'));
 }
 
 t.test('file paths are relative to the kubeconfig, and inline *-data fields take precedence', async (t) => {

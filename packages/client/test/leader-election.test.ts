@@ -14,7 +14,7 @@ function standby() {
   const world = simulation.world('scheduler-1');
   const api = new MemoryApi();
   const annotations = holderAnnotations('scheduler-0', { host: '127.0.0.1', port: 6484 });
-  const ended = { endedAtMs: 0, hasResponded: false, isConnected: false };
+  const exitedProcess = { exitedAtMs: 0, hasResponded: false, isConnected: false };
   const elector = new LeaderElector({
     world,
     log: silentTelemetry(world, 'scheduler', 'scheduler-1').log,
@@ -23,7 +23,7 @@ function standby() {
     identity: 'scheduler-1',
     watchable: {
       address: { host: '127.0.0.1', port: 6485 },
-      watch: () => ({ ...ended, confirmExited: async () => true, close: () => undefined }),
+      watch: () => ({ ...exitedProcess, confirmExited: async () => true, close: () => undefined }),
     },
     lead: (signal) => waitForAbort(signal),
   });

@@ -29,7 +29,7 @@ class Election {
     const { world, log, tls, telemetry, steps } = host;
     const transport = new ScriptedTransport();
     transport.onRequest = (request) => (this.disconnectedElectors.has(identity) ? reply('down', 503) : this.#respond(request));
-    await host.finish(serveWire(host, { address: { host: identity, port: 1 }, tls, services: [] }));
+    await host.runUntilSettled(serveWire(host, { address: { host: identity, port: 1 }, tls, services: [] }));
     const elector = new LeaderElector({
       world,
       log,
@@ -136,15 +136,15 @@ t.test('a holder leads again after an outage if nobody has taken over', async (t
 t.test('only the holder releases the Lease when it stops, after its work has finished', async (t) => {
   const { election, a, b } = await startTwoElectors();
   const c = await election.join('c');
-  await election.host.finish(c.elector.stop());
+  await election.host.runUntilSettled(c.elector.stop());
   t.equal(election.lease?.spec?.holderIdentity, 'a');
-  await election.host.finish(a.elector.stop());
+  await election.host.runUntilSettled(a.elector.stop());
   t.strictSame([election.terms, a.elector.isLeader], [['+a 0', '-a 0'], false]);
   await election.advanceTime(5_000);
   t.equal(election.terms.at(-1), '+b 4');
   t.match(b.steps[0], { text: /a has released it/, wait: undefined });
   election.disconnectedElectors.add('b');
-  await t.resolves(election.host.finish(b.elector.stop()), 'stop() resolves even if the release fails');
+  await t.resolves(election.host.runUntilSettled(b.elector.stop()), 'stop() resolves even if the release fails');
 });
 
 t.test('a crashed holder is replaced immediately, a paused one when its Lease expires', async (t) => {
@@ -163,12 +163,12 @@ t.test('a crashed holder is replaced immediately, a paused one when its Lease ex
 t.test('a holder restores a deleted Lease, keeps an edited one, and yields to another holder', async (t) => {
   const election = new Election();
   const { requestMethods, steps } = await election.join('a');
-  const edit = (holderIdentity: string) =>
+  const setHolder = (holderIdentity: string) =>
     election.lease && election.store({ ...election.lease, spec: { holderIdentity } });
   election.lease = undefined;
   for (const holder of ['a', 'other']) {
     await election.advanceTime(5_000);
-    edit(holder);
+    setHolder(holder);
   }
   await election.advanceTime(5_000);
   t.equal(requestMethods(), 'GET POST PUT GET POST PUT GET PUT PUT GET');
@@ -181,7 +181,7 @@ t.test('with isUrgent, the holder takes a short Lease, and is replaced within fo
   let isUrgent = false;
   const { election, a, b } = await startTwoElectors({ isUrgent: () => isUrgent });
   isUrgent = true;
-  a.elector.hurry();
+  a.elector.renewNow();
   await election.advanceTime(1);
   t.equal(election.lease?.spec?.leaseDurationSeconds, 3);
   await election.advanceTime(8_000);

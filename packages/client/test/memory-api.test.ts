@@ -43,11 +43,11 @@ t.test('a watch delivers the changes of one kind after a resourceVersion, until 
   put('old');
   const stopping = new AbortController();
   const nextActions = [() => put('new'), () => api.remove('namespaces', 'old'), () => stopping.abort()];
-  const events: string[] = [];
+  const eventTypes: string[] = [];
   for await (const { type } of namespaces.watch({ resourceVersion }, stopping.signal)) {
-    events.push(type);
+    eventTypes.push(type);
     api.remove('namespaces', 'absent');
     setImmediate(() => nextActions.shift()?.());
   }
-  t.strictSame(events, ['MODIFIED', 'ADDED', 'DELETED']);
+  t.strictSame(eventTypes, ['MODIFIED', 'ADDED', 'DELETED']);
 });

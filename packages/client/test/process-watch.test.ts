@@ -5,9 +5,9 @@ import { simulatedHost } from './support.js';
 
 t.test('a process watch reports an exit only while nothing listens at its address', async (t) => {
   const host = simulatedHost();
-  const { simulation, tls, advanceTime, finish } = host;
+  const { simulation, tls, advanceTime, runUntilSettled } = host;
   const address = { host: 'server', port: 1 };
-  const listen = () => finish(serveWire(simulatedHost('server', simulation), { address, tls, services: [] }));
+  const listen = () => runUntilSettled(serveWire(simulatedHost('server', simulation), { address, tls, services: [] }));
   const clientProcess = watchableProcess(host, {
     name: 'client',
     address: { host: '127.0.0.1', port: 2 },
@@ -15,15 +15,15 @@ t.test('a process watch reports an exit only while nothing listens at its addres
   });
   t.equal(clientProcess.address.host, '127.0.0.1');
   let exitCount = 0;
-  const watch = clientProcess.watch({ address, to: 'server', ended: () => exitCount++ });
+  const watch = clientProcess.watch({ address, to: 'server', onExit: () => exitCount++ });
   const stateLater = async () => {
     await advanceTime(10_000);
-    return { ends: exitCount, hasResponded: watch.hasResponded, hasEnded: await finish(watch.confirmExited()) };
+    return { ends: exitCount, hasResponded: watch.hasResponded, hasEnded: await runUntilSettled(watch.confirmExited()) };
   };
   t.strictSame(await stateLater(), { ends: 1, hasResponded: false, hasEnded: true });
   await listen();
   t.equal(
-    await finish(watch.confirmExited()),
+    await runUntilSettled(watch.confirmExited()),
     false,
     'confirmExited() detects a restarted process before the watch reconnects',
   );

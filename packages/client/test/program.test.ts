@@ -57,7 +57,7 @@ t.test("the role follows the program's Lease requests and their responses", asyn
     address: { host: '127.0.0.1', port: 6486 },
     lead: async (signal) => void terms.push(signal),
   });
-  const exchange = async (method: ApiRequest['method'], name: string, holderIdentity: string, code = 200) => {
+  const observeLeaseRequest = async (method: ApiRequest['method'], name: string, holderIdentity: string, code = 200) => {
     const path = `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`;
     const spec = { holderIdentity, leaseDurationSeconds: 15 };
     const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec };
@@ -65,12 +65,12 @@ t.test("the role follows the program's Lease requests and their responses", asyn
     const returnedLease: Lease = JSON.parse(Buffer.from(body).toString());
     return [observed.role, holderNameOf(returnedLease)];
   };
-  t.strictSame(await exchange('PUT', 'another', 'host_1'), ['serving', 'host_1']);
-  t.strictSame(await exchange('GET', 'kube-scheduler', 'scheduler-0'), ['standby', 'scheduler-0']);
-  t.strictSame(await exchange('PUT', 'kube-scheduler', 'host_1', 409), ['standby', 'host_1']);
-  t.strictSame(await exchange('PUT', 'kube-scheduler', 'host_1'), ['active', 'scheduler-2']);
-  t.strictSame(await exchange('GET', 'kube-scheduler', 'scheduler-1'), ['standby', 'scheduler-1']);
-  await exchange('PUT', 'kube-scheduler', 'host_1');
+  t.strictSame(await observeLeaseRequest('PUT', 'another', 'host_1'), ['serving', 'host_1']);
+  t.strictSame(await observeLeaseRequest('GET', 'kube-scheduler', 'scheduler-0'), ['standby', 'scheduler-0']);
+  t.strictSame(await observeLeaseRequest('PUT', 'kube-scheduler', 'host_1', 409), ['standby', 'host_1']);
+  t.strictSame(await observeLeaseRequest('PUT', 'kube-scheduler', 'host_1'), ['active', 'scheduler-2']);
+  t.strictSame(await observeLeaseRequest('GET', 'kube-scheduler', 'scheduler-1'), ['standby', 'scheduler-1']);
+  await observeLeaseRequest('PUT', 'kube-scheduler', 'host_1');
   await simulation.run({ untilMs: simulation.nowMs + 15_001 });
   t.equal(observed.role, 'standby', 'the program becomes a standby when its Lease expires');
   t.strictSame(
@@ -98,8 +98,8 @@ t.test('a write continues the trace of the object that it references, for up to 
   const otherTrace = `00-${'c'.repeat(32)}-${'d'.repeat(16)}-01`;
   traceId('PUT', 'pods/web/status');
   const ownerReferences = [{ uid: world.random.uuid() }];
-  const echo = { ...object, metadata: { ...object.metadata, ownerReferences } };
-  traces.received('/api/v1/pods', encode({ type: 'MODIFIED', object: echo }), otherTrace);
+  const statusUpdate = { ...object, metadata: { ...object.metadata, ownerReferences } };
+  traces.received('/api/v1/pods', encode({ type: 'MODIFIED', object: statusUpdate }), otherTrace);
   t.equal(
     traceId('PUT', 'pods/web/status'),
     'a'.repeat(32),
@@ -122,10 +122,10 @@ t.test('the output and the exit of a program are reported', async (t) => {
     path: '/bin/sh',
     args: ['-c', 'printf "first\\n$WORD"; exit 3'],
   });
-  t.equal(await child.ended, 'ended with exit code 3');
+  t.equal(await child.exited, 'ended with exit code 3');
   t.strictSame(lines, ['first', 'last']);
   t.match(
-    await (await startChild({ ...options, path: '/no/such', args: [] })).ended,
+    await (await startChild({ ...options, path: '/no/such', args: [] })).exited,
     /cannot be started: it is missing/,
   );
 });
@@ -137,7 +137,7 @@ async function hostScript(t: Test, script: string) {
   const program = { path: '/bin/sh', args: ['-c', script], directory: '/tmp', failureMs: 2_000 };
   const address = { host: 'client', port: 1 };
   await host.advanceTime(10_000);
-  const hosted = await hostProgram({
+  const hostedProgram = await hostProgram({
     ...host,
     tls,
     program,
@@ -148,11 +148,11 @@ async function hostScript(t: Test, script: string) {
     kubernetesFlags: {},
   });
   t.teardown(() => {
-    if (hosted.program.failure() === undefined) process.kill(hosted.program.pid);
-    return hosted.stop();
+    if (hostedProgram.program.failure() === undefined) process.kill(hostedProgram.program.pid);
+    return hostedProgram.stop();
   });
   const { transport } = await connectKubeconfig(host, { path: '/tmp/kubeconfig', userAgent: 'test' });
-  return { api, hosted, transport, ...host };
+  return { api, hostedProgram, transport, ...host };
 }
 
 t.test(
@@ -163,18 +163,18 @@ t.test(
       [400, 'false,false,false'],
       [undefined, 'false,false,true'],
     ] as const) {
-      const { api, hosted, transport, advanceTime } = await hostScript(t, 'exec sleep 600');
+      const { api, hostedProgram, transport, advanceTime } = await hostScript(t, 'exec sleep 600');
       api.onRequest = () => reply({}, code);
       if (code !== undefined) await transport.request({ method: 'GET', path: '/api' });
       const readyStates: boolean[] = [];
-      for (const pauseMs of [900, 200, 4_000]) readyStates.push(await advanceTime(pauseMs).then(hosted.ready));
+      for (const pauseMs of [900, 200, 4_000]) readyStates.push(await advanceTime(pauseMs).then(hostedProgram.ready));
       t.equal(readyStates.join(), expected);
     }
   },
 );
 
 t.test('a program gets JSON if it accepts that, except for ControllerRevisions', async (t) => {
-  const { api, hosted, transport, advanceTime } = await hostScript(t, 'exec sleep 600');
+  const { api, hostedProgram, transport, advanceTime } = await hostScript(t, 'exec sleep 600');
   const [protobuf, json] = ['application/vnd.kubernetes.protobuf', 'application/json'];
   const bothTypes = `${protobuf},${json}`;
   api.onStream = () => streamOf([jsonLine(1)]);
@@ -190,21 +190,21 @@ t.test('a program gets JSON if it accepts that, except for ControllerRevisions',
     t.strictSame([chunks.join(''), api.requests.pop()?.headers?.accept], ['1\n', expected]);
   }
   await advanceTime(1_100);
-  t.ok(hosted.ready(), 'a watch counts as a response');
-  await hosted.stop();
-  t.equal(hosted.program.failure(), '/bin/sh ended by SIGTERM');
+  t.ok(hostedProgram.ready(), 'a watch counts as a response');
+  await hostedProgram.stop();
+  t.equal(hostedProgram.program.failure(), '/bin/sh ended by SIGTERM');
 });
 
 t.test("a program's failure has its last eight lines, without stack frames", async (t) => {
   const script = 'printf "%s\\n" 1 2 3 4 5 6 7 "W0102 odd" "E0102 bad" "  at main"; exit 3';
-  const { hosted, finish, advanceTime, simulation, logged } = await hostScript(t, script);
-  while (hosted.program.failure() === undefined) await sleep(5);
-  const { message } = await finish(hosted.failed);
+  const { hostedProgram, runUntilSettled, advanceTime, simulation, logged } = await hostScript(t, script);
+  while (hostedProgram.program.failure() === undefined) await sleep(5);
+  const { message } = await runUntilSettled(hostedProgram.failed);
   t.equal(message, '/bin/sh ended with exit code 3\n2\n3\n4\n5\n6\n7\nW0102 odd\nE0102 bad');
   t.strictSame(logged, ['warn W0102 odd', 'error E0102 bad']);
   t.equal(Math.floor(simulation.nowMs / 1000), 12, 'the failure stays readable for failureMs');
   await advanceTime(5_000);
-  t.notOk(hosted.ready());
+  t.notOk(hostedProgram.ready());
 });
 
 t.test("renewals extend a program's term, and reads or dry runs do not start a term", async (t) => {

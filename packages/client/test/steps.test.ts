@@ -2,13 +2,13 @@ import t from 'tap';
 import { endpointChanges } from '../src/steps.js';
 
 t.test("a Service's endpoint changes list only pods that became ready or stopped being ready", async (t) => {
-  const endpoint = (name: string, conditions = {}) => ({ addresses: [], targetRef: { name }, conditions });
-  const oldEndpoints = ['same', 'sick', 'ending', 'gone'].map((name) => endpoint(name));
+  const makeEndpoint = (name: string, conditions = {}) => ({ addresses: [], targetRef: { name }, conditions });
+  const oldEndpoints = ['same', 'sick', 'ending', 'gone'].map((name) => makeEndpoint(name));
   const newEndpoints = [
-    endpoint('same', { ready: true }),
-    endpoint('sick', { ready: false }),
-    endpoint('ending', { ready: false, terminating: true }),
-    endpoint('new'),
+    makeEndpoint('same', { ready: true }),
+    makeEndpoint('sick', { ready: false }),
+    makeEndpoint('ending', { ready: false, terminating: true }),
+    makeEndpoint('new'),
   ];
   // "+" marks a pod that became ready, "-" a pod that is no longer ready, and "leaves" a terminating or
   // deleted pod.

@@ -48,7 +48,7 @@ export class ScriptedTransport implements ApiTransport {
 
 /**
  * A host in virtual time that records its incident steps, warnings and errors. `advanceTime` advances the time, and
- * `finish` runs the simulation until a promise settles.
+ * `runUntilSettled` runs the simulation until a promise settles.
  */
 export function simulatedHost(name = 'client', simulation = createSimulation({ seed: 1 })) {
   simulation.makeDiskInstant(name);
@@ -61,7 +61,7 @@ export function simulatedHost(name = 'client', simulation = createSimulation({ s
     void logged.push(`${level} ${message}`);
   const log = { ...silent.log, warn: recorderForLevel('warn'), error: recorderForLevel('error') };
   const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: name, organizations: [] } };
-  const finish = async <T>(work: Promise<T>): Promise<T> => {
+  const runUntilSettled = async <T>(work: Promise<T>): Promise<T> => {
     let isSettled = false;
     void Promise.allSettled([work]).then(() => {
       isSettled = true;
@@ -69,7 +69,7 @@ export function simulatedHost(name = 'client', simulation = createSimulation({ s
     if (await simulation.run({ untilMs: simulation.nowMs + 700_000, until: () => isSettled })) return work;
     throw new Error('the work did not end in virtual time');
   };
-  const advanceTime = (durationMs: number) => finish(world.timers.sleep(durationMs));
+  const advanceTime = (durationMs: number) => runUntilSettled(world.timers.sleep(durationMs));
   return {
     simulation,
     world,
@@ -79,7 +79,7 @@ export function simulatedHost(name = 'client', simulation = createSimulation({ s
     tls,
     steps,
     logged,
-    finish,
+    runUntilSettled,
     advanceTime,
   };
 }

@@ -5,7 +5,7 @@ import { connectCluster } from '../src/connect.js';
 import { mayHaveHappened } from '../src/wire-transport.js';
 import { readAll, simulatedHost, textOf } from './support.js';
 
-const get = { method: 'GET', path: '/api' } as const;
+const getRequest = { method: 'GET', path: '/api' } as const;
 const message = (text: string) => ({ head: { code: 200 }, payload: Buffer.from(text) });
 const sending =
   (texts: string[], error?: WireError): StreamHandler =>
@@ -21,22 +21,22 @@ const sending =
  */
 async function connectToFakeServer(unary: UnaryHandler, stream = sending(['lar', 'ge'])) {
   const host = simulatedHost();
-  const { tls, simulation, finish } = host;
+  const { tls, simulation, runUntilSettled } = host;
   const address = { host: 'server', port: 1 };
   const services = [{ unary: { 'api.request': unary }, stream: { 'api.stream': stream } }];
-  await finish(serveWire(simulatedHost('server', simulation), { address, tls, services }));
+  await runUntilSettled(serveWire(simulatedHost('server', simulation), { address, tls, services }));
   const { transport } = await connectCluster(host, { addresses: [address], tls, kubeconfig: undefined });
   return { transport, ...host };
 }
 
 t.test('requests and responses arrive unchanged, except for undefined query parameters', async (t) => {
-  const { transport, finish } = await connectToFakeServer(({ head, payload }) => {
+  const { transport, runUntilSettled } = await connectToFakeServer(({ head, payload }) => {
     t.strictSame(head, { method: 'PUT', path: '/api', query: { a: '1' }, headers: {} });
     return { head: { code: 201, headers: { age: 3 } }, payload };
   });
   const query = { a: '1', b: undefined };
-  const { body, ...head } = await finish(
-    transport.request({ ...get, method: 'PUT', query, body: Buffer.from('x') }),
+  const { body, ...head } = await runUntilSettled(
+    transport.request({ ...getRequest, method: 'PUT', query, body: Buffer.from('x') }),
   );
   t.strictSame([head, textOf(body)], [{ code: 201, headers: { age: '3' } }, 'x']);
 });
@@ -55,48 +55,48 @@ t.test('reads are retried, and writes only if they were certainly not executed',
     ['POST', 'resourceExhausted', { mayHaveExecuted: true }, '429 true'],
   ] as const) {
     let callCount = 0;
-    const { transport, finish } = await connectToFakeServer(() => {
+    const { transport, runUntilSettled } = await connectToFakeServer(() => {
       callCount += 1;
       if (callCount === 1) throw new WireError(code, 'failed', options);
       return message('second');
     });
-    const outcome = transport.request({ ...get, method }).then(
+    const outcome = transport.request({ ...getRequest, method }).then(
       ({ body }) => textOf(body),
       (error) => `${error.code} ${mayHaveHappened(error)}`,
     );
-    t.equal(await finish(outcome), expected, `${method} ${code}`);
+    t.equal(await runUntilSettled(outcome), expected, `${method} ${code}`);
   }
   t.strictSame([statusErrors.timeout(''), statusErrors.internal('')].map(mayHaveHappened), [true, false]);
 });
 
 t.test('retries are 100 ms apart, and end before the deadline', async (t) => {
   let callCount = 0;
-  const { transport, finish } = await connectToFakeServer(() => {
+  const { transport, runUntilSettled } = await connectToFakeServer(() => {
     callCount += 1;
     throw new WireError('unavailable', 'starting', { retryable: true });
   });
-  const error = await finish(transport.request({ deadlineMs: 390, ...get })).catch((error) => error);
+  const error = await runUntilSettled(transport.request({ deadlineMs: 390, ...getRequest })).catch((error) => error);
   t.strictSame([callCount, error.code, mayHaveHappened(error)], [4, 503, false]);
 });
 
 t.test('an unanswered request times out at its deadline', async (t) => {
-  const { transport, finish, advanceTime, simulation } = await connectToFakeServer(() => new Promise(() => {}));
+  const { transport, runUntilSettled, advanceTime, simulation } = await connectToFakeServer(() => new Promise(() => {}));
   await advanceTime(1_000);
-  await t.rejects(finish(transport.request({ deadlineMs: 2_000, ...get })), { code: 504 });
+  await t.rejects(runUntilSettled(transport.request({ deadlineMs: 2_000, ...getRequest })), { code: 504 });
   t.equal(Math.round(simulation.nowMs / 1000), 3);
 });
 
 t.test('a response without a code is an ApiError', async (t) => {
   for (const head of [null, 5, {}]) {
-    const { transport, finish } = await connectToFakeServer(() => ({ head, payload: noBytes }));
-    await t.rejects(finish(transport.request(get)), { code: 500 });
+    const { transport, runUntilSettled } = await connectToFakeServer(() => ({ head, payload: noBytes }));
+    await t.rejects(runUntilSettled(transport.request(getRequest)), { code: 500 });
   }
 });
 
 t.test('a stream yields its chunks, and throws an ApiError if it fails', async (t) => {
   const readStream = async (handler: StreamHandler) => {
-    const { transport, finish } = await connectToFakeServer(() => message(''), handler);
-    return finish(readAll(transport.stream(get)));
+    const { transport, runUntilSettled } = await connectToFakeServer(() => message(''), handler);
+    return runUntilSettled(readAll(transport.stream(getRequest)));
   };
   t.strictSame(await readStream(sending(['', 'a', 'b'])), ['a', 'b']);
   const error = new WireError('unavailable', 'stopping');

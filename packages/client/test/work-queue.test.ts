@@ -182,9 +182,9 @@ t.test('a failure in a terminating namespace is not retried', async (t) => {
 
 t.test('after stop, running reconciles finish and no new reconcile starts', async (t) => {
   const { simulation, queue, sleep, advanceTime, starts, startWorkers } = setUp();
-  let endedAtMs: number | undefined;
+  let finishedAtMs: number | undefined;
   void startWorkers(async () => void (await sleep(100)), 2).then(() => {
-    endedAtMs = simulation.nowMs;
+    finishedAtMs = simulation.nowMs;
   });
   queue.add('a');
   await advanceTime(10);
@@ -192,7 +192,7 @@ t.test('after stop, running reconciles finish and no new reconcile starts', asyn
   queue.stop();
   await advanceTime(1_000);
   t.strictSame(starts, ['a@0']);
-  t.equal(endedAtMs, 100, 'both the busy and the idle worker have finished');
+  t.equal(finishedAtMs, 100, 'both the busy and the idle worker have finished');
 });
 
 t.test('a stopped queue accepts no keys and leaves no timers', async (t) => {
@@ -209,12 +209,12 @@ t.test('a stopped queue accepts no keys and leaves no timers', async (t) => {
 t.test('the cause of a key is its latest sampled trace, with up to 16 earlier ones', async (t) => {
   const { queue } = setUp();
   for (const trace of [unsampled(1), sampled(2), sampled(3), sampled(3), unsampled(4)]) queue.add('a', trace);
-  t.strictSame(queue.takeCause('a'), { trace: sampled(3), earlier: [sampled(2)] });
+  t.strictSame(queue.takeCause('a'), { trace: sampled(3), earlierTraces: [sampled(2)] });
   t.equal(queue.takeCause('a'), undefined, 'a cause is returned once');
 
   const traces = Array.from({ length: 20 }, (_, index) => sampled(index + 1));
   for (const trace of traces) queue.add('b', trace);
-  t.strictSame(queue.takeCause('b'), { trace: traces.at(-1), earlier: traces.slice(3, 19) });
+  t.strictSame(queue.takeCause('b'), { trace: traces.at(-1), earlierTraces: traces.slice(3, 19) });
 });
 
 t.test("a reconcile's span is a child of its cause, and a retry continues the trace", async (t) => {

@@ -60,10 +60,10 @@ function parseProgramArgs(json: string): string[] {
  * identity in leader election.
  */
 export function withKubeconfigDefaults(args: readonly string[], generateName: () => string): readonly string[] {
-  const has = (flag: string) => args.some((argument) => argument.split('=')[0] === `--${flag}`);
+  const hasFlag = (flag: string) => args.some((argument) => argument.split('=')[0] === `--${flag}`);
   const isEmpty = (argument: string, index: number) =>
     argument === '--kubeconfig=' || (argument === '--kubeconfig' && args[index + 1] === '');
-  if (!has('kubeconfig') || args.some(isEmpty)) return args;
+  if (!hasFlag('kubeconfig') || args.some(isEmpty)) return args;
   const withoutPort = ['--listen=127.0.0.1:0', '--ca-file=', '--cert-file=', '--key-file='];
-  return [`--name=${generateName()}`, '--apiserver=', ...(has('cert-file') ? [] : withoutPort), ...args];
+  return [`--name=${generateName()}`, '--apiserver=', ...(hasFlag('cert-file') ? [] : withoutPort), ...args];
 }

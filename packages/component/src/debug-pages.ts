@@ -13,7 +13,7 @@ interface PagesOptions {
 }
 
 /** The HTTP endpoints for health checks and Prometheus. */
-export function debugPages(options: PagesOptions): WireService['pages'] {
+export function debugEndpoints(options: PagesOptions): WireService['pages'] {
   const { metrics } = options.telemetry;
   const readyGauge = metrics.gauge(
     'kubelab_component_ready',

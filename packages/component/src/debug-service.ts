@@ -11,9 +11,9 @@ import {
 import type { World } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import { type ComponentFaults, type RunningComponent, requireOperator } from './contract.js';
-import { debugPages, mayRead } from './debug-pages.js';
+import { debugEndpoints, mayRead } from './debug-pages.js';
 import type { DiskFault, DnsFault, WorldFaults } from './faulty-world.js';
-import { type Feed, followFeed, wantsFollow } from './follow.js';
+import { type Feed, streamFeed, wantsFollow } from './follow.js';
 import { journalMethod, journalStream } from './journal-service.js';
 import { messageLog, messagesFeed } from './messages-feed.js';
 
@@ -48,7 +48,7 @@ export function debugService(options: DebugOptions): WireService {
   const startTime = new Date(world.clock.nowMs()).toISOString();
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   return {
-    pages: debugPages(options),
+    pages: debugEndpoints(options),
     authorize: (peer, method) => mayRead(peer, method) || requireOperator(peer, method),
     unary: {
       'debug.status': () => {
@@ -88,7 +88,7 @@ export function debugService(options: DebugOptions): WireService {
         links.clear(typeof to === 'string' ? to : undefined);
         return toResponse({});
       },
-      'debug.faults': () => toResponse(faultsOf(options)),
+      'debug.faults': () => toResponse(currentFaults(options)),
       'debug.disk.set': (request) => {
         worldFaultsOf(options).disk = parseDiskRequest(request.head);
         return toResponse({});
@@ -108,7 +108,7 @@ export function debugService(options: DebugOptions): WireService {
       [journalMethod]: journalStream(world, options.telemetry.journal),
       'debug.messages': messagesStream(options),
       'debug.spans.follow': (stream, { head }) =>
-        followFeed(world, stream, spansFeed(options, sinceOf(head)), wantsFollow(head)),
+        streamFeed(world, stream, spansFeed(options, sinceOf(head)), wantsFollow(head)),
     },
   };
 }
@@ -116,7 +116,7 @@ export function debugService(options: DebugOptions): WireService {
 function messagesStream({ world, telemetry: { messages } }: DebugOptions): StreamHandler {
   return async (stream, { head }) => {
     if (!isRecord(head) || head.asLog !== true)
-      return followFeed(world, stream, messagesFeed(messages, sinceOf(head), head), wantsFollow(head));
+      return streamFeed(world, stream, messagesFeed(messages, sinceOf(head), head), wantsFollow(head));
     const log = messageLog(messages, typeof head.kind === 'string' ? head.kind : '');
     stream.send({ head: {}, payload: new TextEncoder().encode(JSON.stringify(log)) });
     await stream.writable();
@@ -126,7 +126,7 @@ function messagesStream({ world, telemetry: { messages } }: DebugOptions): Strea
 function spansFeed({ telemetry: { tracer } }: DebugOptions, sinceMs: number): Feed<SpanRecord> {
   return {
     recent: tracer.spans().filter((span) => span.endMs > sinceMs),
-    follow: (listener) => tracer.onEnd(listener),
+    subscribe: (listener) => tracer.onEnd(listener),
     plain: (span) => ({ ...span }),
   };
 }
@@ -142,7 +142,7 @@ function sinceOf(head: unknown): number {
   return isRecord(head) && typeof head.since === 'number' ? head.since : 0;
 }
 
-function faultsOf({ links, worldFaults }: DebugOptions): ComponentFaults {
+function currentFaults({ links, worldFaults }: DebugOptions): ComponentFaults {
   const { disk, skewMs = 0, dns = [] } = worldFaults ?? {};
   const optionalFaults = { ...(disk === undefined ? {} : { disk }), ...(dns.length === 0 ? {} : { dns }) };
   return { links: links.list(), ...optionalFaults, skewMs };

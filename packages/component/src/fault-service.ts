@@ -31,14 +31,14 @@ export interface FaultList<F> {
 export function faultService<F extends Fault>(
   methods: { readonly set: string; readonly list: string },
   isSupportedFault: (fault: Fault) => fault is F,
-  faults: FaultList<F>,
+  faultList: FaultList<F>,
 ): WireService {
   const parse = (value: unknown, path: string) => {
     const fault = parseFault(value, path);
     if (isSupportedFault(fault)) return fault;
     throw new FaultError(`${path}.kind`, `this component has no faults of kind ${fault.kind}`);
   };
-  return faultListService(methods, parse, faults);
+  return faultListService(methods, parse, faultList);
 }
 
 /**
@@ -48,10 +48,10 @@ export function faultService<F extends Fault>(
 export function faultListService<F>(
   methods: { readonly set: string; readonly list: string },
   parse: (value: unknown, path: string) => F,
-  faults: FaultList<F>,
+  faultList: FaultList<F>,
 ): WireService {
   const listFaults = async () => ({
-    head: { faults: (await faults.list()).map(({ id, hits, warnings }) => ({ id, hits, warnings })) },
+    head: { faults: (await faultList.list()).map(({ id, hits, warnings }) => ({ id, hits, warnings })) },
     payload: noBytes,
   });
   return {
@@ -60,7 +60,7 @@ export function faultListService<F>(
       [methods.list]: listFaults,
       [methods.set]: async ({ head }) => {
         try {
-          await faults.set(parseDesiredFaults(head, parse));
+          await faultList.set(parseDesiredFaults(head, parse));
         } catch (error) {
           throw error instanceof FaultError ? new WireError('invalidArgument', error.message) : error;
         }

@@ -68,10 +68,10 @@ export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
   const commandLineValues = parseRawFlags(specs, args);
   const values: Record<string, unknown> = {};
   for (const [name, spec] of Object.entries(specs)) {
-    const fallback = spec.default ?? (spec.kind === 'boolean' ? 'false' : undefined);
+    const defaultText = spec.default ?? (spec.kind === 'boolean' ? 'false' : undefined);
     // The command line may be older than the file, so a flag that the file leaves out has its default.
-    const isStale = fileValues !== undefined && spec.changes === true && fallback !== undefined;
-    const text = fileValues?.[name] ?? (isStale ? fallback : (commandLineValues[name] ?? fallback));
+    const isStale = fileValues !== undefined && spec.changes === true && defaultText !== undefined;
+    const text = fileValues?.[name] ?? (isStale ? defaultText : (commandLineValues[name] ?? defaultText));
     if (text === undefined) throw new FlagError(`--${name} is required: ${spec.description}`);
     const value = parseValue(name, spec.kind, text);
     values[name] = spec.changes === true ? new LiveValue(value) : value;
@@ -187,13 +187,13 @@ export function helpText(
 ): string {
   const width = Math.max(...Object.keys(specs).map((name) => name.length));
   const lines = Object.entries(specs).map(([name, spec]) => {
-    const fallback =
+    const defaultText =
       spec.default === undefined
         ? spec.kind === 'boolean'
           ? ''
           : ' (required)'
         : ` (default ${spec.default || 'none'})`;
-    return `  --${name.padEnd(width)}  ${spec.description}${fallback}`;
+    return `  --${name.padEnd(width)}  ${spec.description}${defaultText}`;
   });
   return [
     description,

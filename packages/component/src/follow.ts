@@ -12,11 +12,11 @@ export interface Feed<T> {
   /** Records collected so far, oldest first. */
   readonly recent: readonly T[];
   /** Calls `listener` for each new record until the returned function is called. */
-  readonly follow: (listener: (record: T) => void) => () => void;
+  readonly subscribe: (listener: (record: T) => void) => () => void;
   /** Converts a record to the plain object that is sent; undefined omits it. */
   readonly plain: (record: T) => Readonly<Record<string, unknown>> | undefined;
   /** Called whenever all pending records have been sent. */
-  readonly drained?: () => void;
+  readonly onDrained?: () => void;
 }
 
 /** Whether a request also asks for future records. That is the default, unless it has `{ follow: false }`. */
@@ -26,23 +26,23 @@ export const wantsFollow = (head: unknown): boolean => propertiesOf(head).follow
  * Sends the feed's existing records and, unless following is turned off, its new records in batches. If the
  * reader is slow, records are dropped, so that memory stays limited.
  */
-export async function followFeed<T>(
+export async function streamFeed<T>(
   world: World,
   stream: Pick<WireStream, 'signal' | 'send' | 'writable'>,
   feed: Feed<T>,
-  follow = true,
+  shouldFollow = true,
 ): Promise<void> {
   let pending: T[] = [...feed.recent];
-  const stop = feed.follow((record) => {
-    if (follow && pending.length < pendingMax) pending.push(record);
+  const stop = feed.subscribe((record) => {
+    if (shouldFollow && pending.length < pendingMax) pending.push(record);
   });
   try {
     while (!stream.signal.aborted) {
       const batch = pending.splice(0, batchSizeMax).flatMap((record) => feed.plain(record) ?? []);
       if (batch.length > 0) stream.send({ head: batch, payload: noBytes });
       await stream.writable();
-      if (pending.length === 0) feed.drained?.();
-      if (!follow && pending.length === 0) return;
+      if (pending.length === 0) feed.onDrained?.();
+      if (!shouldFollow && pending.length === 0) return;
       await world.timers.sleep(batchIntervalMs);
     }
   } finally {

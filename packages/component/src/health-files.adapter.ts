@@ -11,7 +11,7 @@ import type { RunningComponent } from './contract.js';
  */
 
 /** deploy/healthy.sh tolerates files of up to three times this age. */
-const everyMs = 5_000;
+const updateIntervalMs = 5_000;
 /**
  * A shorter interval until the component is first ready, because the startup of other components depends on
  * it.
@@ -38,7 +38,7 @@ export function keepHealthFiles({ directory, name, running, log }: HealthOptions
   const updateFiles = () => {
     const isReady = running.ready();
     wasReady ||= isReady;
-    timer = setTimeout(updateFiles, wasReady ? everyMs : startingEveryMs).unref();
+    timer = setTimeout(updateFiles, wasReady ? updateIntervalMs : startingEveryMs).unref();
     try {
       writeFileSync(paths.running, '');
       if (isReady) writeFileSync(paths.ready, '');

@@ -8,7 +8,7 @@ import { request } from 'node:https';
  */
 
 const deadlineMs = 10_000;
-const directory = '/pki';
+const pkiDirectory = '/pki';
 const [componentName = '', port = '', path = '/readyz'] = process.argv.slice(2);
 
 function report(exitCode: number, message: string): void {
@@ -23,9 +23,9 @@ const outgoing = request(
     path,
     servername: componentName,
     timeout: deadlineMs,
-    ca: readFileSync(`${directory}/ca.crt`),
-    cert: readFileSync(`${directory}/${componentName}.crt`),
-    key: readFileSync(`${directory}/${componentName}.key`),
+    ca: readFileSync(`${pkiDirectory}/ca.crt`),
+    cert: readFileSync(`${pkiDirectory}/${componentName}.crt`),
+    key: readFileSync(`${pkiDirectory}/${componentName}.key`),
   },
   (response) => {
     let responseBody = '';

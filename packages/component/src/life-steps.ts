@@ -1,4 +1,4 @@
-import { failureOf, type StepCause, type Telemetry } from '@kubelab/telemetry';
+import { failureCauseOf, type StepCause, type Telemetry } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { RunningComponent } from './contract.js';
 import { type CpuTimes, watchProcessStalls } from './stall-steps.js';
@@ -29,7 +29,7 @@ export async function withLifecycleSteps(
     inferred: true,
     otherwise: true,
   });
-  const failureCause = { ...failureOf(instance), inferred: true, otherwise: true } as const;
+  const failureCause = { ...failureCauseOf(instance), inferred: true, otherwise: true } as const;
   const causes = [inferredCause('component.restarted'), inferredCause('command.mended'), failureCause];
   tracer.recordStep({ kind: 'component.started', subject, text: 'starts', causes });
   const component = await start();
@@ -67,7 +67,7 @@ export async function withLifecycleSteps(
 
 /** Records why the process is about to exit, and sends the journal with its last log lines. */
 export function recordCrash({ tracer, journal, instance }: Telemetry, reason: string): void {
-  const causes = [{ ...failureOf(instance), inferred: true } as const];
+  const causes = [{ ...failureCauseOf(instance), inferred: true } as const];
   tracer.recordStep({
     kind: 'component.failed',
     subject: `component/${instance}`,

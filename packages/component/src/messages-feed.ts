@@ -26,11 +26,11 @@ const isClusterTraffic = ({ kind }: CapturedRecord) => !monitoringMethods.has(ki
  */
 export function messageLog(messages: MessageCollector, kind: string): MessageLog {
   const log = messages.log();
-  const examples = new Set<string>();
+  const seenRoutes = new Set<string>();
   const records = log.records.filter((record) => {
     if (isOfKind(record.kind, kind) || record.hop !== undefined || record.source !== undefined) return true;
-    const example = `${record.from} ${record.to} ${record.kind}`;
-    return !examples.has(example) && examples.add(example);
+    const routeKey = `${record.from} ${record.to} ${record.kind}`;
+    return !seenRoutes.has(routeKey) && seenRoutes.add(routeKey);
   });
   return { ...log, records: records.filter(isClusterTraffic) };
 }
@@ -49,7 +49,7 @@ export function messagesFeed(
   const contentBudget = new ContentBudget();
   return {
     recent: messages.recent().filter((record) => record.timeMs > sinceMs && isClusterTraffic(record)),
-    follow: (listener) => {
+    subscribe: (listener) => {
       const onMessage: MessageListener = (record, readContent) => {
         if (!isClusterTraffic(record)) return;
         const includesContent = senders !== undefined && (record.direction === 'send' || !senders.has(record.from));
@@ -63,6 +63,6 @@ export function messagesFeed(
       };
     },
     plain: (record) => Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined)),
-    drained: () => contentBudget.refill(),
+    onDrained: () => contentBudget.refill(),
   };
 }

@@ -5,7 +5,7 @@ import { FlagError } from './flags.js';
 import { decodePeersFile } from './peers-file.js';
 
 /** The interval of reads if the folder cannot be watched. */
-const fallbackMs = 2_000;
+const pollIntervalMs = 2_000;
 
 /**
  * Reads --peers-file, a JSON file with the current values of the flags that list other components. Throws
@@ -24,7 +24,7 @@ export function readPeersFile(path: string, knownFlags: readonly string[]): Reco
  * Calls `reread` now, and whenever the file may have changed. If the callback throws FlagError, the error is
  * logged. The watch is on the directory, because the file is replaced by an atomic rename.
  */
-export function followPeersFile(path: string, log: Logger, reread: () => void): void {
+export function watchPeersFile(path: string, log: Logger, reread: () => void): void {
   let lastProblem: string | undefined;
   const tryReload = () => {
     try {
@@ -39,8 +39,8 @@ export function followPeersFile(path: string, log: Logger, reread: () => void): 
   };
   // Falls back to polling. A few large clusters can use up Linux's 128 inotify instances per user.
   const poll = (error: unknown) => {
-    log.warn({ error, path }, `cannot watch the directory; polling the file every ${fallbackMs} ms`);
-    setInterval(tryReload, fallbackMs).unref();
+    log.warn({ error, path }, `cannot watch the directory; polling the file every ${pollIntervalMs} ms`);
+    setInterval(tryReload, pollIntervalMs).unref();
   };
   try {
     watch(dirname(path), { persistent: false }, (_event, name) => {

@@ -8,7 +8,7 @@ import { FlagError } from './flags.js';
  */
 const standardErrorFd = 2;
 /** Interval at which `ready()` is polled until it first returns true. */
-const everyMs = 50;
+const pollIntervalMs = 50;
 
 /**
  * Writes the component's role to an open file descriptor as soon as the component is ready, and closes the
@@ -17,7 +17,7 @@ const everyMs = 50;
 export function announceReady(fd: number, component: Pick<RunningComponent, 'role' | 'ready'>): void {
   if (!isPipe(fd)) return;
   const pollReadiness = () => {
-    if (!component.ready()) return void setTimeout(pollReadiness, everyMs).unref();
+    if (!component.ready()) return void setTimeout(pollReadiness, pollIntervalMs).unref();
     try {
       writeSync(fd, `${component.role()}\n`);
     } catch {

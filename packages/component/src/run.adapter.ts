@@ -6,7 +6,7 @@ import { oldestVersion, parseVersion, versionRange, versionText } from '@kubelab
 import { expiryOf, loadTls } from '@kubelab/pki/load';
 import {
   createTelemetry,
-  exportSettings,
+  readExportSettings,
   exportSpans,
   formatLogLine,
   type LogLevel,
@@ -36,7 +36,7 @@ import { type HealthFiles, keepHealthFiles } from './health-files.adapter.js';
 import { collectGarbageWhenIdle } from './idle-collection.adapter.js';
 import { recordCrash, withLifecycleSteps } from './life-steps.js';
 import { withMachineWatch } from './machine-watch.adapter.js';
-import { followPeersFile, readPeersFile } from './peers-file.adapter.js';
+import { watchPeersFile, readPeersFile } from './peers-file.adapter.js';
 import { announceReady } from './ready-notice.adapter.js';
 import { selfControlService } from './self-control.adapter.js';
 import { sampleUsage } from './usage-samples.js';
@@ -234,9 +234,9 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   const exporter = startSpanExporter(telemetry);
   const links = createLinks();
   // Logs, spans and messages ignore injected clock skew, so that all timestamps are comparable.
-  const faulty = faultyWorld(world);
-  const componentWorld = { kubernetesVersion, ...readBehaviour(commonValues), ...faulty.world };
-  let health: HealthFiles | undefined;
+  const faultInjection = faultyWorld(world);
+  const componentWorld = { kubernetesVersion, ...readBehaviour(commonValues), ...faultInjection.world };
+  let healthFiles: HealthFiles | undefined;
   try {
     const isStandalone = commonValues['cert-file'] === '' && 'program' in definition.flags;
     const tls = isStandalone ? noCertificate : await loadComponentTls(world, telemetry, commonValues);
@@ -248,7 +248,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
       tls,
       tlsFiles,
       getComponent: () => component,
-      onStopped: () => health?.stop(),
+      onStopped: () => healthFiles?.stop(),
     });
     const debug = debugService({
       world,
@@ -256,7 +256,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
       component: definition.component,
       telemetry,
       links,
-      worldFaults: faulty.faults,
+      worldFaults: faultInjection.faults,
       isStrict: componentWorld.isStrict,
       running: () => component,
       processInfo: () => ({ pid: process.pid, memoryBytes: process.memoryUsage.rss() }),
@@ -274,11 +274,11 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     // and Swarm's DNS resolves only healthy containers.
     const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
     if (directory !== '')
-      health = keepHealthFiles({ directory, name: commonValues.name, running: readiness, log: telemetry.log });
+      healthFiles = keepHealthFiles({ directory, name: commonValues.name, running: readiness, log: telemetry.log });
     component = await withLifecycleSteps(
       world,
       telemetry,
-      () => definition.start(componentWorld, { ...config, dnsFaults: () => faulty.faults.dns ?? [] }, flags),
+      () => definition.start(componentWorld, { ...config, dnsFaults: () => faultInjection.faults.dns ?? [] }, flags),
       createCpuTimesReader(),
     );
   } catch (error) {
@@ -304,7 +304,7 @@ function createComponentWorld(host: string): World {
 /** Call this before the component starts: the start may wait for a peer that is added to the file later. */
 function followPeers(peersPath: string, { log }: Telemetry, update: () => readonly string[]): void {
   if (peersPath === '') return;
-  followPeersFile(peersPath, log, () => {
+  watchPeersFile(peersPath, log, () => {
     const changedFlags = update();
     if (changedFlags.length > 0) log.info({ flags: changedFlags }, 'the peers have changed');
   });
@@ -322,10 +322,10 @@ async function loadComponentTls(world: World, telemetry: Telemetry, commonValues
   return tls;
 }
 
-function warnOfExpiry({ log }: Telemetry, expiryMs: number, nowMs: number): void {
-  if (expiryMs > nowMs) return;
+function warnOfExpiry({ log }: Telemetry, expiresAtMs: number, nowMs: number): void {
+  if (expiresAtMs > nowMs) return;
   log.error(
-    { notAfter: new Date(expiryMs).toISOString() },
+    { notAfter: new Date(expiresAtMs).toISOString() },
     'x509: the certificate of this component has expired, so others refuse its connections',
   );
 }
@@ -362,7 +362,7 @@ function logAndExit(telemetry: Telemetry, summary: string, error: unknown): void
 
 /** Starts the export of spans if OpenTelemetry's standard environment variables are set. */
 function startSpanExporter({ tracer, log, metrics }: Telemetry): { stop(): Promise<void> } | undefined {
-  const settings = exportSettings('traces', process.env, log);
+  const settings = readExportSettings('traces', process.env, log);
   return settings && exportSpans({ ...settings, tracer, log, metrics });
 }
 

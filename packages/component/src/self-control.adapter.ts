@@ -19,7 +19,7 @@ export const holdPortOffset = 10_000;
 export const pauseMsMax = 600_000;
 /** How long an action is delayed, so that the RPC response is sent before the process stops. */
 const responseWaitMs = 50;
-const helperStartMs = 10_000;
+const helperStartTimeoutMs = 10_000;
 
 export type SelfAction = 'kill' | 'restart' | 'stop' | 'pause' | 'expire';
 const actions: readonly SelfAction[] = ['kill', 'restart', 'stop', 'pause', 'expire'];
@@ -85,7 +85,7 @@ async function performAction(
       await stop(options, wholeNode);
       return;
     case 'expire':
-      await expire(options, afterResponse);
+      await runWithExpiredCertificate(options, afterResponse);
       return;
     case 'pause':
       requireInit(options.name, 'SIGSTOP');
@@ -195,10 +195,10 @@ export function expiredFile(path: string): string {
   return path.replace(/\.(crt|key)$/, '.expired.$1');
 }
 
-async function expire(options: SelfControlOptions, afterResponse: (work: () => void) => void): Promise<void> {
+async function runWithExpiredCertificate(options: SelfControlOptions, afterResponse: (work: () => void) => void): Promise<void> {
   const { tlsFiles, name } = options;
-  const expired = new Map([tlsFiles.cert, tlsFiles.key].map((path) => [path, expiredFile(path)]));
-  if (![...expired.values()].every((path) => existsSync(path)))
+  const expiredPaths = new Map([tlsFiles.cert, tlsFiles.key].map((path) => [path, expiredFile(path)]));
+  if (![...expiredPaths.values()].every((path) => existsSync(path)))
     throw new WireError(
       'failedPrecondition',
       `${name} has no expired certificate; 'docker compose up' creates one for each component`,
@@ -212,7 +212,7 @@ async function expire(options: SelfControlOptions, afterResponse: (work: () => v
   const notAfter = new Date(expiryOf(readFileSync(expiredFile(tlsFiles.cert), 'utf8'))).toISOString();
   await serveOnHoldPort(options, holdService('expired', 'renew', renew, notAfter));
   const args = process.argv.slice(1).map((argument) => {
-    const [validPath = '', expiredPath = ''] = [...expired].find(([path]) => argument.endsWith(path)) ?? [];
+    const [validPath = '', expiredPath = ''] = [...expiredPaths].find(([path]) => argument.endsWith(path)) ?? [];
     return validPath === '' ? argument : `${argument.slice(0, -validPath.length)}${expiredPath}`;
   });
   const startExpiredProcess = async () => {
@@ -271,7 +271,7 @@ async function stopComponent(options: SelfControlOptions, wholeNode = false): Pr
 function startHelper(options: SelfControlOptions): Promise<void> {
   const { host, port } = holdAddress(options);
   const { name, tlsFiles } = options;
-  const entry = fileURLToPath(new URL('./sleep-main.js', import.meta.url));
+  const helperPath = fileURLToPath(new URL('./sleep-main.js', import.meta.url));
   const flags = {
     name: `${name}-sleep`,
     listen: `${host}:${port}`,
@@ -282,7 +282,7 @@ function startHelper(options: SelfControlOptions): Promise<void> {
   };
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
   args.push(`--program-pid=${options.getComponent()?.program?.pid ?? 0}`);
-  const child = spawn(process.execPath, [entry, ...args], {
+  const child = spawn(process.execPath, [helperPath, ...args], {
     stdio: ['pipe', 'pipe', 'ignore'],
     detached: true,
   });
@@ -291,7 +291,7 @@ function startHelper(options: SelfControlOptions): Promise<void> {
       child.kill('SIGKILL');
       reject(new WireError('internal', `${name} could not be paused: ${reason}`));
     };
-    const startTimer = setTimeout(() => fail('its helper does not start'), helperStartMs);
+    const startTimer = setTimeout(() => fail('its helper does not start'), helperStartTimeoutMs);
     child.once('error', (error) => fail(error.message));
     child.once('exit', () => fail('its helper exited'));
     child.stdout.once('data', () => {

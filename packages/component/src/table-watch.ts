@@ -41,14 +41,14 @@ export class TableWatch {
   }
 
   /** Watches an existing table, and calls `onLost` if another program removes it. */
-  follow(table: string, onLost: () => void): void {
+  watch(table: string, onLost: () => void): void {
     if (this.#stopped) return;
     this.#tables.set(table, onLost);
     this.#monitor ??= this.#startMonitor();
   }
 
   /** Stops watching a table. Call this before you remove the table on purpose. */
-  forget(table: string): void {
+  unwatch(table: string): void {
     this.#tables.delete(table);
     if (this.#tables.size === 0) void this.#stopMonitor();
   }
@@ -121,13 +121,13 @@ export class TableWatch {
   async #checkTables(): Promise<void> {
     const { log } = this.#options;
     // Take the snapshot first: a table that is created while nft runs may be missing from nft's list.
-    const followed = [...this.#tables.keys()];
+    const watchedTables = [...this.#tables.keys()];
     const present = await this.#listTables().catch((error: unknown) => {
       log.warn({ error }, 'the nftables tables could not be listed');
       return undefined;
     });
     if (present === undefined) return;
-    for (const table of followed) {
+    for (const table of watchedTables) {
       const onLost = this.#tables.get(table);
       if (onLost === undefined || present.has(`table ${table}`)) continue;
       log.warn({ table }, 'another program removed this nftables table; recreating it');

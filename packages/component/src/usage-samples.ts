@@ -52,10 +52,10 @@ export function sampleUsage({ clock, timers }: World, telemetry: Telemetry): { c
 }
 
 function ratesAndLatencies(previous: Totals, now: Totals, seconds: number): UsageValues {
-  const earlier = new Map(Object.entries(previous.counters));
+  const previousCounters = new Map(Object.entries(previous.counters));
   const rates = Object.entries(now.counters).map(([name, total]) => [
     name,
-    total === undefined ? undefined : Math.max(0, total - (earlier.get(name) ?? 0)) / seconds,
+    total === undefined ? undefined : Math.max(0, total - (previousCounters.get(name) ?? 0)) / seconds,
   ]);
   const commit = latency(previous.commit, now.commit);
   const fsync = latency(previous.fsync, now.fsync);

@@ -5,16 +5,16 @@ import { createGcTrigger } from '../src/chunk-collection.js';
 
 t.test('each MiB of large received messages triggers a garbage collection', async (t) => {
   let collectionCount = 0;
-  const follow = createGcTrigger(() => {
+  const onMessage = createGcTrigger(() => {
     collectionCount += 1;
   });
   for (let n = 0; n < 1_000; n += 1) {
-    follow({ direction: 'receive', bytes: 3_000 });
-    follow({ direction: 'send', bytes: 100_000 });
-    follow({ direction: 'receive', bytes: Number.NaN });
+    onMessage({ direction: 'receive', bytes: 3_000 });
+    onMessage({ direction: 'send', bytes: 100_000 });
+    onMessage({ direction: 'receive', bytes: Number.NaN });
   }
   t.equal(collectionCount, 0);
-  for (let n = 0; n < 32; n += 1) follow({ direction: 'receive', bytes: 2 ** 17 });
+  for (let n = 0; n < 32; n += 1) onMessage({ direction: 'receive', bytes: 2 ** 17 });
   t.equal(collectionCount, 4);
 });
 

@@ -27,7 +27,7 @@ t.test('an fsync delay applies to every sync until the fault is removed', async 
     };
     const file = await world.disk.open('f', { create: true });
     await file.write(0, [bytes]);
-    const healthy = await measureMs(() => file.sync());
+    const normalSyncMs = await measureMs(() => file.sync());
     faults.disk = { fsyncDelayMs: 2_000 };
     t.ok(
       (await measureMs(() => file.sync())) >= 2_000,
@@ -37,7 +37,7 @@ t.test('an fsync delay applies to every sync until the fault is removed', async 
     t.ok((await measureMs(() => world.disk.writeFileAtomic('g', 'x'))) >= 2_000);
     t.ok((await measureMs(() => file.read(0, 4))) < 2_000, 'reads are not delayed');
     faults.disk = undefined;
-    t.ok((await measureMs(() => file.sync())) <= healthy + 100);
+    t.ok((await measureMs(() => file.sync())) <= normalSyncMs + 100);
     t.strictSame(await file.read(0, 100), bytes);
   });
 });

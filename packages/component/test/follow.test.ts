@@ -1,7 +1,7 @@
 import type { WireStream } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { type Feed, followFeed } from '../src/follow.js';
+import { type Feed, streamFeed } from '../src/follow.js';
 
 t.test('without follow, a feed sends all existing records and then unsubscribes', async (t) => {
   const sentBatches: unknown[] = [];
@@ -14,7 +14,7 @@ t.test('without follow, a feed sends all existing records and then unsubscribes'
   let listeners = 0;
   const feed: Feed<number> = {
     recent,
-    follow: () => {
+    subscribe: () => {
       listeners += 1;
       return () => {
         listeners -= 1;
@@ -22,7 +22,7 @@ t.test('without follow, a feed sends all existing records and then unsubscribes'
     },
     plain: (index) => ({ at: index }),
   };
-  await followFeed(createRealWorld({ host: '127.0.0.1' }), stream, feed, false);
+  await streamFeed(createRealWorld({ host: '127.0.0.1' }), stream, feed, false);
   t.strictSame(
     sentBatches.flat(),
     recent.map((index) => ({ at: index })),

@@ -3,7 +3,7 @@ import { cachedDataVersionTag, getHeapSpaceStatistics } from 'node:v8';
 import { collectGarbage, shrinkHeap } from '@kubelab/world/garbage-collector';
 import t from 'tap';
 
-function gapBytes(): number {
+function unusedOldSpaceBytes(): number {
   const oldSpace = getHeapSpaceStatistics().find((space) => space.space_name === 'old_space');
   if (oldSpace === undefined) throw new Error('V8 has no old space');
   return oldSpace.space_size - oldSpace.space_used_size;
@@ -17,7 +17,7 @@ t.test("shrinkHeap compacts a fragmented heap without invalidating V8's code cac
   for (let index = 0; index < objects.length; index += 4) objects[index] = undefined;
   collectGarbage('major');
   collectGarbage('major');
-  const unusedBefore = gapBytes();
+  const unusedBefore = unusedOldSpaceBytes();
   // This timer keeps the process alive while the garbage collection is pending.
   const timer = setInterval(() => undefined, 1_000);
   await shrinkHeap().finally(() => clearInterval(timer));
@@ -26,7 +26,7 @@ t.test("shrinkHeap compacts a fragmented heap without invalidating V8's code cac
     young !== undefined && young.physical_space_size < 4 * 2 ** 20,
     "the young generation's memory is released",
   );
-  const unusedAfter = gapBytes();
+  const unusedAfter = unusedOldSpaceBytes();
   t.ok(unusedAfter < unusedBefore / 2, `from ${unusedBefore} to ${unusedAfter} bytes, among ${objects.length} objects`);
   t.equal(cachedDataVersionTag(), tag);
 });

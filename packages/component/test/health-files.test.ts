@@ -32,20 +32,20 @@ async function waitUntil(condition: () => boolean): Promise<void> {
 
 t.test('a component reports that it runs, and whether it is ready', async (t) => {
   const directory = t.testdir();
-  const has = (state: string) => existsSync(join(directory, `tiny-0.${state}`));
+  const hasHealthFile = (state: string) => existsSync(join(directory, `tiny-0.${state}`));
   let isReady = false;
-  const health = keepHealthFiles({ directory, name: 'tiny-0', running: { ready: () => isReady }, log });
-  t.teardown(() => health.stop());
-  t.strictSame([has('running'), has('ready')], [true, false]);
+  const healthFiles = keepHealthFiles({ directory, name: 'tiny-0', running: { ready: () => isReady }, log });
+  t.teardown(() => healthFiles.stop());
+  t.strictSame([hasHealthFile('running'), hasHealthFile('ready')], [true, false]);
   const pendingCheck = runHealthCheck(directory);
   isReady = true;
   t.match(await pendingCheck, { code: 0, stdout: 'tiny-0 is ready' }, 'the check waits for readiness');
   isReady = false;
-  await waitUntil(() => !has('ready'));
+  await waitUntil(() => !hasHealthFile('ready'));
   t.match(await runHealthCheck(directory), { code: 1, stdout: 'tiny-0 is not ready' }, 'a later check fails');
   t.match(await runHealthCheck(directory, 'running'), { code: 0, stdout: 'tiny-0 is running' });
-  health.stop();
-  t.strictSame([has('running'), has('ready')], [false, false], 'stop() removes both files');
+  healthFiles.stop();
+  t.strictSame([hasHealthFile('running'), hasHealthFile('ready')], [false, false], 'stop() removes both files');
 });
 
 t.test('the liveness check detects a component that hangs', async (t) => {
@@ -54,11 +54,11 @@ t.test('the liveness check detects a component that hangs', async (t) => {
   writeFileSync(readyFile, '');
   t.match(await runHealthCheck(directory), { code: 0 }, 'the first check reports at once');
   const watching = runHealthCheck(directory);
-  const heartbeats = setInterval(() => writeFileSync(readyFile, ''), 100);
+  const heartbeatTimer = setInterval(() => writeFileSync(readyFile, ''), 100);
   await world.timers.sleep(2_500);
   // The check must still be running, because the file keeps being updated.
   t.equal(await Promise.race([watching, 'it watches']), 'it watches');
-  clearInterval(heartbeats);
+  clearInterval(heartbeatTimer);
   t.match(await watching, { code: 1, stdout: 'tiny-0 has stopped responding' });
   t.notOk(existsSync(readyFile), 'the stale status file is removed');
   writeFileSync(readyFile, '');
@@ -72,8 +72,8 @@ t.test('the health check returns immediately if the previous check was interrupt
   t.match(await runHealthCheck(directory), { code: 0 });
   // An interrupted check leaves this marker file behind.
   writeFileSync(join(directory, 'tiny-0.mark.1'), '');
-  const heartbeats = setInterval(() => writeFileSync(readyFile, ''), 100);
-  t.teardown(() => clearInterval(heartbeats));
+  const heartbeatTimer = setInterval(() => writeFileSync(readyFile, ''), 100);
+  t.teardown(() => clearInterval(heartbeatTimer));
   const late = world.timers.sleep(5_000).then(() => 'it watches');
   t.match(await Promise.race([runHealthCheck(directory), late]), { code: 0, stdout: 'tiny-0 is ready' });
 });

@@ -29,7 +29,7 @@ interface HttpResult {
  * Sends a GET request like Prometheus or a health check. `name` selects the
  * certificate; undefined means none.
  */
-async function get(port: number, path: string, certName: string | undefined): Promise<HttpResult> {
+async function httpsGet(port: number, path: string, certName: string | undefined): Promise<HttpResult> {
   const { caPem } = await tlsOf('scheduler-0');
   const material = certName === undefined ? undefined : await tlsOf(certName);
   const identity = material === undefined ? {} : { cert: material.certPem, key: material.keyPem };
@@ -77,18 +77,18 @@ t.test('any component may read health; only monitoring and operators may read me
   t.teardown(() => server.close(0));
   const { port } = server.address;
 
-  t.match(await get(port, '/healthz', 'scheduler-0'), { code: 200, text: 'ok\n' });
-  t.match(await get(port, '/readyz', 'scheduler-0'), { code: 503, text: 'scheduler-0 is not ready\n' });
+  t.match(await httpsGet(port, '/healthz', 'scheduler-0'), { code: 200, text: 'ok\n' });
+  t.match(await httpsGet(port, '/readyz', 'scheduler-0'), { code: 503, text: 'scheduler-0 is not ready\n' });
   isReady = true;
-  t.match(await get(port, '/readyz', 'node-1'), { code: 200 });
+  t.match(await httpsGet(port, '/readyz', 'node-1'), { code: 200 });
   for (const reader of ['prometheus', 'admin']) {
-    const { code, text } = await get(port, '/metrics', reader);
+    const { code, text } = await httpsGet(port, '/metrics', reader);
     t.equal(code, 200, reader);
     t.match(text, /^work_total 3$/m);
     t.match(text, /^kubelab_component_ready 1$/m);
     t.match(text, /^kubelab_component_role\{role="standby"\} 1$/m);
   }
-  t.match(await get(port, '/metrics', 'node-1'), { code: 403, text: /metrics is for members of/ });
-  t.match(await get(port, '/anything', 'admin'), { code: 426, text: /speaks WebSocket/ });
-  await t.rejects(get(port, '/healthz', undefined), 'nothing without a certificate');
+  t.match(await httpsGet(port, '/metrics', 'node-1'), { code: 403, text: /metrics is for members of/ });
+  t.match(await httpsGet(port, '/anything', 'admin'), { code: 426, text: /speaks WebSocket/ });
+  await t.rejects(httpsGet(port, '/healthz', undefined), 'nothing without a certificate');
 });

@@ -3,7 +3,7 @@ import { createTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { parseFlags, updateFlags } from '../src/flags.js';
-import { followPeersFile, readPeersFile } from '../src/peers-file.adapter.js';
+import { watchPeersFile, readPeersFile } from '../src/peers-file.adapter.js';
 
 const specs = {
   apiserver: { kind: 'addresses', changes: true, description: '' },
@@ -58,7 +58,7 @@ t.test('a replaced file is reloaded; if it is invalid, the previous values stay'
   replace('a:1');
   const readFlags = () => parseFlags(specs, [], readPeersFile(path, knownFlags));
   const flags = readFlags();
-  followPeersFile(path, log, () => updateFlags(flags, readFlags()));
+  watchPeersFile(path, log, () => updateFlags(flags, readFlags()));
   replace('no port');
   t.match(
     await new Promise((resolve) => (logged = resolve)),

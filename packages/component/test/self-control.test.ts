@@ -38,7 +38,7 @@ t.before(async () => {
     { name: 'tiny-0', commonName: 'tiny-0', organizations: [], hosts },
     { name: adminName, commonName: 'admin', organizations: ['kubelab:operators'], hosts },
   ]);
-  port = await freePort();
+  port = await findFreePort();
 });
 
 t.teardown(() => {
@@ -48,7 +48,7 @@ t.teardown(() => {
 });
 
 /** Finds a free port whose hold port also is a valid port. */
-async function freePort(): Promise<number> {
+async function findFreePort(): Promise<number> {
   const server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const address = server.address();
@@ -59,7 +59,7 @@ async function freePort(): Promise<number> {
 
 /** Returns the arguments that start the component. */
 function tinyArguments(): string[] {
-  const entry = fileURLToPath(new URL('./tiny-main.js', import.meta.url));
+  const entryPath = fileURLToPath(new URL('./tiny-main.js', import.meta.url));
   const flags = {
     name: 'tiny-0',
     listen: `127.0.0.1:${port}`,
@@ -69,7 +69,7 @@ function tinyArguments(): string[] {
     'cert-file': pkiPath('tiny-0', 'crt'),
     'key-file': pkiPath('tiny-0', 'key'),
   };
-  return [entry, ...Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)];
+  return [entryPath, ...Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)];
 }
 
 /** Starts the component, like a container engine would. */

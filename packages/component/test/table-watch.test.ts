@@ -6,7 +6,7 @@ import { TableWatch } from '../src/table-watch.js';
 t.test('an nftables table created while nft lists the tables is not reported as removed', async (t) => {
   const real = createRealWorld({ host: 'component-test' });
   const lost: string[] = [];
-  const follow = (table: string) => watch.follow(table, () => lost.push(table));
+  const watchTable = (table: string) => watch.watch(table, () => lost.push(table));
   const world: World = {
     ...real,
     processes: {
@@ -15,7 +15,7 @@ t.test('an nftables table created while nft lists the tables is not reported as 
       run: async () => {
         // This fake `nft list tables` reports only "ip kept". The table "ip new" is added while the command
         // runs.
-        follow('ip new');
+        watchTable('ip new');
         const stdout = new TextEncoder().encode('table ip kept\n');
         return { exitCode: 0, signal: null, stdout, stderr: new Uint8Array(), timedOut: false };
       },
@@ -23,8 +23,8 @@ t.test('an nftables table created while nft lists the tables is not reported as 
   };
   const watch = new TableWatch({ world, log: silentTelemetry(real, 'kube-proxy', 'test').log });
   t.teardown(() => watch.stop());
-  follow('ip kept');
-  follow('ip gone');
+  watchTable('ip kept');
+  watchTable('ip gone');
   while (lost.length === 0) await real.timers.sleep(10);
   t.strictSame(lost, ['ip gone']);
 });

@@ -1,6 +1,6 @@
 import { outcomeText } from './incident-words.js';
 import type { Incident, IncidentList, IncidentStep } from './incidents.js';
-import { causesOf, componentOf, familyOf, stepsByNumber } from './timeline.js';
+import { causesOf, componentOf, componentKindOf, stepsByNumber } from './timeline.js';
 
 /*
  * Extracts the failover from an incident's timeline: when a component exited, which instance took over, and
@@ -42,16 +42,16 @@ export interface Handover {
 /**
  * Finds the handover after one step from `exitStepsOf`. A component can exit several times in an incident.
  */
-export function findHandover({ steps }: Incident, exit: IncidentStep): Handover {
-  const victim = componentOf(exit.subject) ?? exit.instance;
-  const commandStep = causesOf(exit, stepsByNumber(steps)).find(({ kind }) => kind === 'command.given');
-  const fromMs = (commandStep ?? exit).timeMs;
+export function findHandover({ steps }: Incident, exitStep: IncidentStep): Handover {
+  const victim = componentOf(exitStep.subject) ?? exitStep.instance;
+  const commandStep = causesOf(exitStep, stepsByNumber(steps)).find(({ kind }) => kind === 'command.given');
+  const fromMs = (commandStep ?? exitStep).timeMs;
   const later = steps.filter(({ timeMs }) => timeMs >= fromMs);
   return {
     victim,
     fromMs,
-    succession: later.find((step) => isSuccession(step) && familyOf(step.instance) === familyOf(victim)),
-    readyStep: later.find(({ kind, subject }) => kind === 'component.ready' && subject === exit.subject),
+    succession: later.find((step) => isSuccession(step) && componentKindOf(step.instance) === componentKindOf(victim)),
+    readyStep: later.find(({ kind, subject }) => kind === 'component.ready' && subject === exitStep.subject),
   };
 }
 

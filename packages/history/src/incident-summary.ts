@@ -29,7 +29,7 @@ function causeTexts({ effect, steps }: Incident): string[] {
   const symptom = steps.find(({ kind }) => kind === 'app.failing');
   const stepsBeforeSymptom = steps.filter(({ number }) => number < (symptom?.number ?? 0));
   const changeStep = stepsBeforeSymptom.find(({ kind }) => kind === 'app.changed');
-  const finding = stepsBeforeSymptom.find(({ kind }) => kind === 'app.affected');
+  const findingStep = stepsBeforeSymptom.find(({ kind }) => kind === 'app.affected');
   const failureTexts = effect === undefined ? [] : [effect.failure];
   const isSymptomFirst = symptom !== undefined && stepsBeforeSymptom.every(({ kind }) => kind.startsWith('app.'));
   if (changeStep === undefined && !isSymptomFirst) return failureTexts;
@@ -38,7 +38,7 @@ function causeTexts({ effect, steps }: Incident): string[] {
   );
   const texts = [
     ...(isSymptomFirst ? [] : failureTexts),
-    ...(finding === undefined ? [] : [`${finding.instance} ${finding.text}.`]),
+    ...(findingStep === undefined ? [] : [`${findingStep.instance} ${findingStep.text}.`]),
     ...(changeStep === undefined
       ? []
       : [`${isCertain ? 'Change' : 'Suspected change (inferred)'}: ${changeStep.instance} ${changeStep.text}`]),

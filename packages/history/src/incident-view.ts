@@ -41,14 +41,14 @@ export function incidentMarkup(
 }
 
 function summaryMarkup(incident: Incident, links: TimelineLinks): Markup {
-  const entry = (heading: string, paragraphs: readonly Markup[]) =>
+  const renderEntry = (heading: string, paragraphs: readonly Markup[]) =>
     paragraphs.length === 0 ? [] : [element('dt', {}, heading), element('dd', {}, ...paragraphs)];
   const styles: Partial<Record<SummarySection['heading'], string>> = {
     Impact: 'story-effect',
     'Next step': 'story-remedy',
   };
   const sections = summaryOf(incident).flatMap(({ heading, paragraphs }) =>
-    entry(
+    renderEntry(
       heading,
       paragraphs.map((text) => element('p', { class: styles[heading] }, text)),
     ),
@@ -60,13 +60,13 @@ function summaryMarkup(incident: Incident, links: TimelineLinks): Markup {
     'dl',
     { class: 'story-card story-summary story-postmortem' },
     ...sections,
-    ...entry('Related', related),
+    ...renderEntry('Related', related),
   );
 }
 
 function factsMarkup(incident: Incident, rows: readonly TimelineRow[]): Markup {
   const { recoveredMs, steps, open, state } = incident;
-  const fact = (name: string, value: string, tone = 'plain') =>
+  const renderFact = (name: string, value: string, tone = 'plain') =>
     element('div', { class: `is-${tone}` }, element('dt', {}, name), element('dd', {}, value));
   const recovery = recoveryText(incident);
   const waited = waitedMs(rows, recoveredMs ?? Number.POSITIVE_INFINITY, incident.startMs);
@@ -74,10 +74,10 @@ function factsMarkup(incident: Incident, rows: readonly TimelineRow[]): Markup {
   return element(
     'dl',
     { class: 'story-facts' },
-    recovery === undefined ? undefined : fact(`${recoveryLabel(incident)} after`, recovery, 'good'),
-    state === 'ongoing' && recovery === undefined ? fact('Recovered', 'not yet', 'bad') : undefined,
-    waited < 1 ? undefined : fact('Spent waiting for timers', spanText(waited), 'wait'),
-    fact(`Steps of ${pluralize(componentCount, 'component')}`, String(steps.length)),
-    fact('Still open', open.length === 0 ? 'nothing' : open.join('; '), open.length === 0 ? 'plain' : 'open'),
+    recovery === undefined ? undefined : renderFact(`${recoveryLabel(incident)} after`, recovery, 'good'),
+    state === 'ongoing' && recovery === undefined ? renderFact('Recovered', 'not yet', 'bad') : undefined,
+    waited < 1 ? undefined : renderFact('Spent waiting for timers', spanText(waited), 'wait'),
+    renderFact(`Steps of ${pluralize(componentCount, 'component')}`, String(steps.length)),
+    renderFact('Still open', open.length === 0 ? 'nothing' : open.join('; '), open.length === 0 ? 'plain' : 'open'),
   );
 }

@@ -131,20 +131,20 @@ export function settingText({ value, kubernetes }: StepWait): string {
 }
 
 /** Describes the similar steps that are collapsed into one timeline row. */
-export function foldedText(folded: readonly IncidentStep[], startMs: number): string {
-  const offsetsMs = folded.map(({ timeMs }) => timeMs - startMs);
+export function foldedText(foldedSteps: readonly IncidentStep[], startMs: number): string {
+  const offsetsMs = foldedSteps.map(({ timeMs }) => timeMs - startMs);
   const [first, last] = [offsetText(Math.min(...offsetsMs)), offsetText(Math.max(...offsetsMs))];
   const when = first === last ? `at ${first}` : `from ${first} to ${last}`;
-  const subjectNoun = folded.some(({ subject }) => podOf(subject) !== undefined) ? 'pods' : 'components';
-  return `${folded.length} more like this for other ${subjectNoun}, ${when}`;
+  const subjectNoun = foldedSteps.some(({ subject }) => podOf(subject) !== undefined) ? 'pods' : 'components';
+  return `${foldedSteps.length} more like this for other ${subjectNoun}, ${when}`;
 }
 
 /** Returns a sentence for each reason why the report may lack steps. */
 export function lossTexts({ omitted, gaps, startMs }: Incident): string[] {
-  const dropped = gaps.map(
+  const droppedTexts = gaps.map(
     ({ source, count, timeMs }) =>
       `${source} dropped ${pluralize(count, 'step')} before ${offsetText(timeMs - startMs)}, which history-0 had not read in time`,
   );
   const tooLong = `the timeline is too long, so it leaves out ${pluralize(omitted, 'step')}`;
-  return omitted === 0 ? dropped : [...dropped, tooLong];
+  return omitted === 0 ? droppedTexts : [...droppedTexts, tooLong];
 }

@@ -27,13 +27,13 @@ export interface PodFlow {
  */
 export function podFlows(pods: readonly ObservedPod[]): PodFlow[] {
   const flowsById = new Map<string, PodFlow>();
-  for (const flow of pods.flatMap((pod) => pod.flows.map((socketFlow) => flowOf(pod, socketFlow)))) {
+  for (const flow of pods.flatMap((pod) => pod.flows.map((socketFlow) => toPodFlow(pod, socketFlow)))) {
     if (flow.stalled > (flowsById.get(flow.id)?.stalled ?? -1)) flowsById.set(flow.id, flow);
   }
   return [...flowsById.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-export function flowEndText({ kind, key }: FlowEndpoint): string {
+export function endpointText({ kind, key }: FlowEndpoint): string {
   return `${kind === 'service' ? 'service/' : ''}${shortKey(key)}`;
 }
 
@@ -58,7 +58,7 @@ export function flowText(flow: PodFlow, formatBytes: (bytes: number) => string):
   return `${countText}, ${traffic}${retransmits === 0 ? '' : `, ${retransmits} retransmitted`}`;
 }
 
-function flowOf({ pod, timeMs, periodMs }: ObservedPod, flow: ObservedFlow): PodFlow {
+function toPodFlow({ pod, timeMs, periodMs }: ObservedPod, flow: ObservedFlow): PodFlow {
   const { port, connections, stalled, stalledSinceMs = timeMs, sentBytes, receivedBytes, retransmits } = flow;
   const isClient = flow.direction === 'out';
   const podEndpoint: FlowEndpoint = { kind: 'pod', key: pod };
@@ -66,7 +66,7 @@ function flowOf({ pod, timeMs, periodMs }: ObservedPod, flow: ObservedFlow): Pod
   const server = isClient ? peerOf(flow) : podEndpoint;
   const perSecond = (bytes: number) => (periodMs === 0 ? 0 : Math.ceil((bytes * 1_000) / periodMs));
   return {
-    id: `${flowEndText(client)} > ${flowEndText(server)}:${port}`,
+    id: `${endpointText(client)} > ${endpointText(server)}:${port}`,
     client,
     server,
     port,

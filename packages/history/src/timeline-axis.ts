@@ -2,7 +2,7 @@ import type { Effect, Interval, StateInterval } from './availability.js';
 import { classNames, element, type Markup } from './incident-markup.js';
 import { pluralize, offsetText, recoveryLabel, settingText, spanText, waitText } from './incident-words.js';
 import type { Incident, IncidentStep } from './incidents.js';
-import { classifyWait, familyOf, isFailure, type TimelineRow, type Wait } from './timeline.js';
+import { classifyWait, componentKindOf, isFailure, type TimelineRow, type Wait } from './timeline.js';
 import { type TimeScale, timeScale } from './timeline-scale.js';
 import type { TimelineLinks } from './timeline-sequence.js';
 
@@ -44,9 +44,9 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
       title: `${offsetText(step.timeMs - incident.startMs)} ${step.instance} ${step.text}`,
       tabindex: -1,
     });
-  const families = [...new Set(incident.steps.map(({ instance }) => familyOf(instance)))];
-  const componentTracks = families.map((family) => {
-    const steps = incident.steps.filter(({ instance }) => familyOf(instance) === family);
+  const componentKinds = [...new Set(incident.steps.map(({ instance }) => componentKindOf(instance)))];
+  const componentTracks = componentKinds.map((family) => {
+    const steps = incident.steps.filter(({ instance }) => componentKindOf(instance) === family);
     return track(element('span', {}, family), steps.map(mark), family);
   });
   const chart = element(
@@ -54,7 +54,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
     { class: 'story-axis' },
     element('h2', {}, 'Time'),
     renderBackground(incident, scale),
-    ...effectLines(incident, scale),
+    ...availabilityTracks(incident, scale),
     ...waitTracks,
     ...componentTracks,
     ...overlapTracks(incident, scale),
@@ -109,18 +109,18 @@ const intervalStyle = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
  * Draws a band for the API's writes, its reads, and each affected Service. Outages of other incidents are
  * grey.
  */
-function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): Markup[] {
+function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeScale): Markup[] {
   if (effect === undefined) return [];
-  const gaps = (intervals: readonly Interval[], label: string, tone: string) =>
+  const toSegments = (intervals: readonly Interval[], label: string, tone: string) =>
     intervals.map((interval) => ({ interval, label, tone }));
   const renderLayeredBand = (name: string, title: string, ...layers: BandSegment[][]) =>
     renderBand({ name, title }, layers.flat(), scale);
-  const unmeasured = gaps(effect.unmeasured, 'unknown', 'unknown');
+  const unmeasured = toSegments(effect.unmeasured, 'unknown', 'unknown');
   const isVisible = ({ fromMs, toMs }: Interval) =>
     scale.positionOf(fromMs) < 1 && (toMs === undefined || scale.positionOf(toMs) > 0);
   const otherOutages = (outagesOf: (other: Effect) => readonly Interval[]) =>
     overlapping.flatMap(({ id, effect: other }) =>
-      gaps(other === undefined ? [] : outagesOf(other).filter(isVisible), `incident ${id}`, 'unknown'),
+      toSegments(other === undefined ? [] : outagesOf(other).filter(isVisible), `incident ${id}`, 'unknown'),
     );
   const { timelines = [] } = effect;
   const intervalsInState = (state: StateInterval['state']) => (name: string) =>
@@ -128,12 +128,12 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
       .flatMap(({ target, intervals }) => (target === name ? intervals : []))
       .filter((interval) => interval.state === state && isVisible(interval));
   const unobserved = intervalsInState('not-observed');
-  const drawn = ['api', ...effect.services.map(({ service }) => `service/${service}`)];
+  const drawnTargets = ['api', ...effect.services.map(({ service }) => `service/${service}`)];
   const otherDownTargets = [...new Set(timelines.map(({ target }) => target))].filter(
-    (target) => !drawn.includes(target) && intervalsInState('down')(target).length > 0,
+    (target) => !drawnTargets.includes(target) && intervalsInState('down')(target).length > 0,
   );
   const partialOutages = effect.servers.flatMap((stall) =>
-    gaps([stall], `${stall.server} stalled`, 'partly'),
+    toSegments([stall], `${stall.server} stalled`, 'partly'),
   );
   return [
     renderLayeredBand(
@@ -142,21 +142,21 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
       unmeasured,
       otherOutages(({ noWrites }) => noWrites),
       partialOutages,
-      gaps(effect.noWrites, 'stalled', 'out'),
+      toSegments(effect.noWrites, 'stalled', 'out'),
     ),
     renderLayeredBand(
       'Reads from the API',
       effect.noticed,
       unmeasured,
       otherOutages(({ noReads }) => noReads),
-      gaps(effect.noReads, 'stalled', 'out'),
+      toSegments(effect.noReads, 'stalled', 'out'),
     ),
     ...otherDownTargets.map((target) =>
       renderLayeredBand(
         target.replace('service/', 'Service '),
         effect.noticed,
-        gaps(unobserved(target), 'unknown', 'unknown'),
-        gaps(intervalsInState('down')(target), 'down', 'out'),
+        toSegments(unobserved(target), 'unknown', 'unknown'),
+        toSegments(intervalsInState('down')(target), 'down', 'out'),
       ),
     ),
     ...effect.services.map(({ service, noPod, failing, failed, succeeded }) =>
@@ -166,9 +166,9 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
         otherOutages(({ services }) =>
           services.flatMap((other) => (other.service === service ? [...other.failing, ...other.noPod] : [])),
         ),
-        gaps(unobserved(`service/${service}`), 'unknown', 'unknown'),
-        gaps(failing, 'connections failed', succeeded > 0 ? 'partly' : 'out'),
-        gaps(noPod, 'no pod', 'out'),
+        toSegments(unobserved(`service/${service}`), 'unknown', 'unknown'),
+        toSegments(failing, 'connections failed', succeeded > 0 ? 'partly' : 'out'),
+        toSegments(noPod, 'no pod', 'out'),
       ),
     ),
   ];
@@ -186,14 +186,14 @@ interface BandSegment {
  */
 function renderBand(
   { name, title }: Record<'name' | 'title', string>,
-  gaps: readonly BandSegment[],
+  segments: readonly BandSegment[],
   scale: TimeScale,
 ): Markup {
   const startsBeforeEnd = (a: Interval, b: Interval) => b.toMs === undefined || a.fromMs < b.toMs;
-  const shapes = gaps.map(({ interval, label, tone }, index) => {
+  const shapes = segments.map(({ interval, label, tone }, index) => {
     const text =
       interval.toMs === undefined ? label : `${label} for ${spanText(interval.toMs - interval.fromMs)}`;
-    const isCovered = gaps
+    const isCovered = segments
       .slice(index + 1)
       .some(
         (other) => startsBeforeEnd(interval, other.interval) && startsBeforeEnd(other.interval, interval),
@@ -226,7 +226,7 @@ function track(label: Markup, shapes: readonly Markup[], family?: string): Marku
  * the wait on the main causal chain if there is one.
  */
 function waitBars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLinks): Markup[] {
-  const drawn: Wait[] = [];
+  const drawnWaits: Wait[] = [];
   // The label of a narrow bar is drawn beside it, and must not cover another bar.
   const isCrowded = (currentWait: Wait) =>
     rows.some(
@@ -235,9 +235,9 @@ function waitBars(rows: readonly TimelineRow[], scale: TimeScale, links: Timelin
   return rows
     .toSorted((a, b) => Number(b.step.isMain) - Number(a.step.isMain))
     .flatMap(({ step, wait }) => {
-      if (wait === undefined || drawn.some(({ fromMs, toMs }) => fromMs < wait.toMs && wait.fromMs < toMs))
+      if (wait === undefined || drawnWaits.some(({ fromMs, toMs }) => fromMs < wait.toMs && wait.fromMs < toMs))
         return [];
-      drawn.push(wait);
+      drawnWaits.push(wait);
       const [from, to] = [scale.positionOf(wait.fromMs), scale.positionOf(wait.toMs)];
       const duration = spanText(wait.toMs - wait.fromMs);
       const isNarrow = to - from < barWidthMin.duration;

@@ -1,5 +1,5 @@
 import type { IncidentStep } from './incidents.js';
-import { familyOf } from './timeline.js';
+import { componentKindOf } from './timeline.js';
 
 const lanesWidth = 330;
 const laneWidthMin = 24;
@@ -56,8 +56,8 @@ interface Track {
  */
 export function lanesOf(steps: readonly IncidentStep[]): Lanes {
   const instances = [...new Set(steps.map(({ instance }) => instance))];
-  const families = instances.map(familyOf);
-  const rank = (instance: string) => families.indexOf(familyOf(instance));
+  const componentKinds = instances.map(componentKindOf);
+  const rank = (instance: string) => componentKinds.indexOf(componentKindOf(instance));
   instances.sort((a, b) => rank(a) - rank(b) || a.localeCompare(b, 'en', { numeric: true }));
   const fittingWidth = 2 * Math.floor(lanesWidth / instances.length / 2);
   const laneWidth = Math.min(laneWidthMax, Math.max(laneWidthMin, fittingWidth));
@@ -73,7 +73,7 @@ export function lanesOf(steps: readonly IncidentStep[]): Lanes {
           .filter((effect) => effect.row === row)
           .map(({ isMain, inferred }) => ({ x, isMain, inferred })),
       ),
-      passing: distinct(openTracks.filter(({ toRow }) => toRow > row).map((track) => strokeBelow(track, row))),
+      passing: uniqueStrokes(openTracks.filter(({ toRow }) => toRow > row).map((track) => strokeBelow(track, row))),
       leaving: rowTrack === undefined ? undefined : strokeBelow(rowTrack, row),
     };
   });
@@ -103,15 +103,15 @@ function tracksOf(steps: readonly IncidentStep[], xOf: (instance: string) => num
 function strokeBelow({ x, effects }: Track, row: number): Stroke {
   const later = effects.filter((effect) => effect.row > row);
   const main = later.filter(({ isMain }) => isMain);
-  const drawn = main.length > 0 ? main : later;
-  return { x, isMain: main.length > 0, inferred: drawn.every(({ inferred }) => inferred) };
+  const shownEffects = main.length > 0 ? main : later;
+  return { x, isMain: main.length > 0, inferred: shownEffects.every(({ inferred }) => inferred) };
 }
 
 /**
  * Removes duplicate strokes. They occur with many pods, when a lane has more arrows than there are side
  * offsets.
  */
-function distinct(strokes: readonly Stroke[]): Stroke[] {
+function uniqueStrokes(strokes: readonly Stroke[]): Stroke[] {
   return [
     ...new Map(strokes.map((stroke) => [`${stroke.x} ${stroke.isMain} ${stroke.inferred}`, stroke])).values(),
   ];

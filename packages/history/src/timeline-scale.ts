@@ -39,27 +39,27 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
     lengthOf(pause) > pauseUncutMaxMs &&
     (pause.toMs <= startMs || incident.effect?.servedMs === undefined) &&
     !waits.some(({ fromMs, toMs }) => fromMs <= pause.fromMs && toMs >= pause.toMs);
-  const earlyPauses = pauses.filter((pause) => pause.toMs <= recoveredMs && !isIdle(pause));
-  const earlyMs = earlyPauses.reduce((sum, pause) => sum + lengthOf(pause), 0);
+  const pausesToScale = pauses.filter((pause) => pause.toMs <= recoveredMs && !isIdle(pause));
+  const toScaleMs = pausesToScale.reduce((sum, pause) => sum + lengthOf(pause), 0);
   // If there was no outage, no part of the axis needs true proportions.
-  const baseMs = earlyMs > 0 ? earlyMs : Math.min(pauseUncutMaxMs, (times.at(-1) ?? startMs) - startMs);
+  const baseMs = toScaleMs > 0 ? toScaleMs : Math.min(pauseUncutMaxMs, (times.at(-1) ?? startMs) - startMs);
   const cutWidthMs = baseMs * cutWidthRatio;
   const cutPauses = pauses.filter(
-    (pause) => !earlyPauses.includes(pause) && lengthOf(pause) > Math.max(100, 3 * cutWidthMs),
+    (pause) => !pausesToScale.includes(pause) && lengthOf(pause) > Math.max(100, 3 * cutWidthMs),
   );
-  const drawnMs = (timeMs: number) =>
+  const toAxisMs = (timeMs: number) =>
     cutPauses.reduce(
-      (drawn, pause) => {
+      (axisMs, pause) => {
         const fraction = Math.min(1, Math.max(0, (timeMs - pause.fromMs) / lengthOf(pause)));
-        return drawn - fraction * (lengthOf(pause) - cutWidthMs);
+        return axisMs - fraction * (lengthOf(pause) - cutWidthMs);
       },
       timeMs - (times[0] ?? startMs),
     );
-  const totalMs = Math.max(1, drawnMs(times.at(-1) ?? startMs));
-  const positionOf = (timeMs: number) => Math.min(1, Math.max(0, drawnMs(timeMs) / totalMs));
-  const everyMs = roundInterval(totalMs / 9);
+  const totalMs = Math.max(1, toAxisMs(times.at(-1) ?? startMs));
+  const positionOf = (timeMs: number) => Math.min(1, Math.max(0, toAxisMs(timeMs) / totalMs));
+  const tickIntervalMs = roundInterval(totalMs / 9);
   const linearMs = (cutPauses[0]?.fromMs ?? times.at(-1) ?? startMs) - startMs;
-  const regular = Array.from({ length: Math.floor(linearMs / everyMs) + 1 }, (_, index) => index * everyMs);
+  const regular = Array.from({ length: Math.floor(linearMs / tickIntervalMs) + 1 }, (_, index) => index * tickIntervalMs);
   const ticks: { at: number; text: string }[] = [];
   for (const ms of [...regular, ...cutPauses.map(({ toMs }) => toMs - startMs)]) {
     const tick = { at: positionOf(startMs + ms), text: ms === 0 ? '0' : spanText(ms).replace(/\.0| 0 \w+$/, '') };

@@ -10,7 +10,7 @@ import {
   waitText,
 } from './incident-words.js';
 import type { Incident, IncidentStep } from './incidents.js';
-import { familyOf, isFailure, recoveryRow, type TimelineRow } from './timeline.js';
+import { componentKindOf, isFailure, recoveryRow, type TimelineRow } from './timeline.js';
 import { type LaneRow, lanesOf, type Stroke } from './timeline-lanes.js';
 
 /** The distance of a step's dot from the top of its row. */
@@ -39,22 +39,22 @@ export function sequenceMarkup(
   rows: readonly TimelineRow[],
   links: TimelineLinks,
 ): Markup {
-  const { laneWidth, lanes, rows: drawn } = lanesOf(rows.map(({ step }) => step));
+  const { laneWidth, lanes, rows: laneRows } = lanesOf(rows.map(({ step }) => step));
   const recovered = recoveryRow(rows, incident);
   const items = rows.flatMap((row, index) => {
-    const lane = drawn[index];
+    const lane = laneRows[index];
     if (lane === undefined) return [];
     const strokesBelow = lane.leaving === undefined ? lane.passing : [...lane.passing, lane.leaving];
     const pauseMs = (rows[index + 1]?.step.timeMs ?? 0) - row.step.timeMs;
     const recovery = `${recoveryLabel(incident)} after ${recoveryText(incident)}`;
     return [
       stepItem(incident, row, lane, links),
-      row === recovered ? divider('story-recovery', recovery, strokesBelow) : undefined,
-      pauseMs >= pauseDividerMinMs ? divider('story-pause', `${spanText(pauseMs)} later`, strokesBelow) : undefined,
+      row === recovered ? renderDivider('story-recovery', recovery, strokesBelow) : undefined,
+      pauseMs >= pauseDividerMinMs ? renderDivider('story-pause', `${spanText(pauseMs)} later`, strokesBelow) : undefined,
     ];
   });
   const laneLabels = lanes.map(({ instance, x }) =>
-    element('span', { 'data-family': familyOf(instance), style: `left:${x}px`, title: instance }, instance),
+    element('span', { 'data-family': componentKindOf(instance), style: `left:${x}px`, title: instance }, instance),
   );
   return element(
     'section',
@@ -71,16 +71,16 @@ export function sequenceMarkup(
 }
 
 function legend(): Markup {
-  const entry = (stroke: Omit<Stroke, 'x'>, text: string) => {
+  const renderEntry = (stroke: Omit<Stroke, 'x'>, text: string) => {
     const line = element('path', { class: strokeClass(stroke), d: 'M0 5H22' });
     return element('span', {}, element('svg', { width: 22, height: 10 }, line), text);
   };
   return element(
     'p',
     { class: 'story-legend' },
-    entry({ isMain: true, inferred: false }, 'main chain'),
-    entry({ isMain: false, inferred: false }, 'other cause'),
-    entry({ isMain: false, inferred: true }, 'inferred'),
+    renderEntry({ isMain: true, inferred: false }, 'main chain'),
+    renderEntry({ isMain: false, inferred: false }, 'other cause'),
+    renderEntry({ isMain: false, inferred: true }, 'inferred'),
   );
 }
 
@@ -107,10 +107,10 @@ function stepItem({ startMs }: Incident, row: TimelineRow, lane: LaneRow, links:
     {
       id: `step-${step.number}`,
       class: classNames('story-step', stateClasses),
-      'data-family': familyOf(step.instance),
+      'data-family': componentKindOf(step.instance),
     },
     element('span', { class: 'story-time' }, offsetText(step.timeMs - startMs)),
-    drawing(...stepShapes(step, lane)),
+    svgCell(...stepShapes(step, lane)),
     element('a', { class: 'story-number', href: links.step(step.number) }, String(step.number)),
     element(
       'div',
@@ -138,7 +138,7 @@ function foldedList(folded: readonly IncidentStep[], startMs: number): Markup {
   const lines = folded.map((step) =>
     element(
       'p',
-      { 'data-family': familyOf(step.instance) },
+      { 'data-family': componentKindOf(step.instance) },
       `${offsetText(step.timeMs - startMs)} `,
       ...sentence(step),
     ),
@@ -146,33 +146,33 @@ function foldedList(folded: readonly IncidentStep[], startMs: number): Markup {
   return element('details', {}, element('summary', {}, foldedText(folded, startMs)), ...lines);
 }
 
-function divider(className: string, text: string, strokes: readonly Stroke[]): Markup {
+function renderDivider(className: string, text: string, strokes: readonly Stroke[]): Markup {
   return element(
     'li',
     { class: `story-divider ${className}` },
     element('span', {}),
-    drawing(...strokes.map((stroke) => vertical(stroke, 0))),
+    svgCell(...strokes.map((stroke) => vertical(stroke, 0))),
     element('p', {}, text),
   );
 }
 
-function drawing(...shapes: readonly Markup[]): Markup {
+function svgCell(...shapes: readonly Markup[]): Markup {
   return element('div', { class: 'story-drawing' }, element('svg', { 'aria-hidden': 'true' }, ...shapes));
 }
 
 function stepShapes(step: IncidentStep, { x, arrivingStrokes, passing, leaving }: LaneRow): Markup[] {
   const radius = step.isMain ? 5.5 : 4;
-  const dot = { class: classNames('story-dot', { 'is-inferred': step.inferred }), cx: x, cy: dotY, r: radius };
+  const dotAttributes = { class: classNames('story-dot', { 'is-inferred': step.inferred }), cx: x, cy: dotY, r: radius };
   const renderLayer = (isMain: boolean) => {
     const ofLayer = (strokes: readonly Stroke[]) => strokes.filter((stroke) => stroke.isMain === isMain);
     return [
       ...ofLayer(passing).map((stroke) => vertical(stroke, 0)),
-      ...ofLayer(leaving === undefined ? [] : [leaving]).flatMap((stroke) => departure(stroke, x)),
+      ...ofLayer(leaving === undefined ? [] : [leaving]).flatMap((stroke) => arrowStart(stroke, x)),
       ...ofLayer(arrivingStrokes).flatMap((stroke) => arrowEnd(stroke, x, radius + 1)),
     ];
   };
   // The main chain is drawn over the other lines.
-  return [...renderLayer(false), ...renderLayer(true), element('circle', dot)];
+  return [...renderLayer(false), ...renderLayer(true), element('circle', dotAttributes)];
 }
 
 function strokeClass({ isMain, inferred }: Omit<Stroke, 'x'>): string {
@@ -183,7 +183,7 @@ function vertical(stroke: Stroke, fromY: number): Markup {
   return element('line', { class: strokeClass(stroke), x1: stroke.x, x2: stroke.x, y1: fromY, y2: '100%' });
 }
 
-function departure(stroke: Stroke, dotX: number): Markup[] {
+function arrowStart(stroke: Stroke, dotX: number): Markup[] {
   if (stroke.x === dotX) return [vertical(stroke, dotY)];
   const d = `M${dotX} ${dotY}C${dotX} ${dotY + 9} ${stroke.x} ${dotY + 4} ${stroke.x} ${dotY + 13}`;
   return [element('path', { class: strokeClass(stroke), d }), vertical(stroke, dotY + 13)];

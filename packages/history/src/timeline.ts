@@ -34,27 +34,27 @@ export interface TimelineRow {
 export function timelineRows({ steps }: Incident, { all }: { readonly all: boolean }): TimelineRow[] {
   const stepByNumber = stepsByNumber(steps);
   const groups = all ? [] : groupRepeatedSteps(steps);
-  const hidden = new Set(groups.flat());
+  const hiddenSteps = new Set(groups.flat());
   const show = (step: IncidentStep | undefined) => {
     if (step === undefined) return;
-    hidden.delete(step);
-    for (const cause of causesOf(step, stepByNumber)) if (hidden.has(cause)) show(cause);
+    hiddenSteps.delete(step);
+    for (const cause of causesOf(step, stepByNumber)) if (hiddenSteps.has(cause)) show(cause);
   };
-  for (const step of steps) if (step.isMain || !hidden.has(step)) show(step);
+  for (const step of steps) if (step.isMain || !hiddenSteps.has(step)) show(step);
   // Goes backwards: showing a step also shows its causes, which may already give earlier groups a row.
-  for (const group of groups.toReversed()) if (group.every((step) => hidden.has(step))) show(group[0]);
-  const foldedInto = new Map(
+  for (const group of groups.toReversed()) if (group.every((step) => hiddenSteps.has(step))) show(group[0]);
+  const foldedByStep = new Map(
     groups.map((group) => [
-      group.find((step) => !hidden.has(step)),
-      group.filter((step) => hidden.has(step)),
+      group.find((step) => !hiddenSteps.has(step)),
+      group.filter((step) => hiddenSteps.has(step)),
     ]),
   );
   return steps
-    .filter((step) => !hidden.has(step))
+    .filter((step) => !hiddenSteps.has(step))
     .map((step) => ({
       step: all ? step : withoutRuleNames(step),
       wait: waitOf(step, stepByNumber),
-      folded: foldedInto.get(step) ?? [],
+      folded: foldedByStep.get(step) ?? [],
     }));
 }
 
@@ -173,7 +173,7 @@ export function componentOf(subject: string): string | undefined {
 }
 
 /** Returns `scheduler` for `scheduler-1`, and `kubelet` for `node-1`. */
-export function familyOf(instance: string): string {
+export function componentKindOf(instance: string): string {
   const family = instance === 'the store' ? 'etcd-raft' : instance.replace(/-\d+$/, '');
   return family === 'node' ? 'kubelet' : family;
 }

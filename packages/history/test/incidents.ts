@@ -35,7 +35,7 @@ export function lostNode(podCount: number): Incident {
   const steps: StepInput[] = [];
   const addStep = (step: StepInput) => steps[steps.push(step) - 1] ?? step;
   const nodeFields = { instance: 'node-1', subject: 'component/node-1' };
-  const ended = addStep({
+  const nodeExit = addStep({
     ...nodeFields,
     atMs: 0,
     kind: 'component.ended',
@@ -50,7 +50,7 @@ export function lostNode(podCount: number): Incident {
     kind: 'node.notReady',
     subject: 'node/node-1',
     text: 'marks node-1 NotReady',
-    causedBy: [ended],
+    causedBy: [nodeExit],
     isMain: true,
     wait: { setting: '--node-monitor-grace-period-ms', value: '5 s', kubernetes: '50 s' },
   });
@@ -74,11 +74,11 @@ export function lostNode(podCount: number): Incident {
         isMain: podIndex === podCount - 1,
         ...(kind === 'pod.evicted' ? { wait } : {}),
       });
-    const evicted = addPodStep(notReady, 5_001 - podCount + podIndex, instance, 'pod.evicted', 'evicts', `old-${podIndex}`);
-    const creationStep = addPodStep(evicted, 100, instance, 'pod.created', 'creates', `new-${podIndex}`);
+    const evictionStep = addPodStep(notReady, 5_001 - podCount + podIndex, instance, 'pod.evicted', 'evicts', `old-${podIndex}`);
+    const creationStep = addPodStep(evictionStep, 100, instance, 'pod.created', 'creates', `new-${podIndex}`);
     const bindingStep = addPodStep(creationStep, 100, 'scheduler-1', 'pod.bound', 'binds', `new-${podIndex}`);
     addPodStep(bindingStep, 200, 'node-2', 'pod.ready', 'finds ready', `new-${podIndex}`);
   }
-  addStep({ ...nodeFields, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', causedBy: [ended] });
+  addStep({ ...nodeFields, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', causedBy: [nodeExit] });
   return incidentOf(steps, { recoveredMs: startMs + 10_400 });
 }

@@ -27,10 +27,10 @@ export function createIfMissing(plan: Plan, path: string, type: 'folder' | 'file
 }
 
 /** Branches on whether the path is a directory when the plan runs. */
-export function whenFolder(plan: Plan, path: Value, folder: () => void, otherwise: () => void): void {
+export function whenFolder(plan: Plan, path: Value, ifFolder: () => void, otherwise: () => void): void {
   const opened = plan.tryCall('openat', AT.FDCWD, path, O.PATH | openFlags[plan.architecture].DIRECTORY);
   plan.tryCall('close', opened);
-  plan.when(opened, 'succeeded', folder, otherwise);
+  plan.when(opened, 'succeeded', ifFolder, otherwise);
 }
 
 /** Gives a descriptor a number that is known while the plan is built, so that a path can contain it. */
@@ -106,7 +106,7 @@ export function detachMounts(plan: Plan): void {
  * SYS_ADMIN can uncover.
  */
 export function pivotRoot(plan: Plan): void {
-  const detach = 2;
+  const detachFlag = 2;
   const pivoted = plan.tryCall('pivot_root', '.', '.');
   const coverOldRoot = () => {
     plan.call('move the root', 'mount', '.', '/', 0, MS.MOVE);
@@ -114,7 +114,7 @@ export function pivotRoot(plan: Plan): void {
   };
   plan.whenEqual(pivoted, -errno.PERM, coverOldRoot, () => {
     plan.check('pivot_root', pivoted);
-    plan.call('unmount the old root', 'umount2', '.', detach);
+    plan.call('unmount the old root', 'umount2', '.', detachFlag);
   });
   plan.call('chdir /', 'chdir', '/');
 }
@@ -127,13 +127,13 @@ export function recordProcess(plan: Plan, pid: Variable, path: string): void {
   const bytesMax = 2_048;
   const buffer = plan.allocate(new Uint8Array(bytesMax));
   const proc = open(plan, '/proc', O.PATH);
-  const folder = plan.call('find the process', 'openat', proc, plan.decimal(pid).text, O.PATH | O.CLOEXEC);
-  const stat = plan.call('find the process', 'openat', folder, 'stat', O.CLOEXEC);
+  const processFd = plan.call('find the process', 'openat', proc, plan.formatDecimal(pid).text, O.PATH | O.CLOEXEC);
+  const stat = plan.call('find the process', 'openat', processFd, 'stat', O.CLOEXEC);
   const bootIdFd = open(plan, '/proc/sys/kernel/random/boot_id', O.RDONLY);
   const recordFd = open(plan, path, O.WRONLY | O.CREAT | O.TRUNC);
   for (const source of [stat, bootIdFd])
     plan.call(`write ${path}`, 'write', recordFd, buffer, plan.call('read', 'read', source, buffer, bytesMax));
-  for (const descriptor of [proc, folder, stat, bootIdFd, recordFd]) plan.tryCall('close', descriptor);
+  for (const descriptor of [proc, processFd, stat, bootIdFd, recordFd]) plan.tryCall('close', descriptor);
 }
 
 /**

@@ -115,9 +115,9 @@ function waitForExit(plan: Plan, pid: Variable, awaitedSignals: number): Variabl
   const noHang = 1;
   const [status, exitCode] = [plan.variable(), plan.variable()];
   plan.loop((leave) => {
-    const exited = plan.call('wait for the process', 'wait4', -1, status.address, noHang);
-    plan.whenEqual(exited, pid, leave);
-    plan.when(exited, 'zero', () =>
+    const reapedPid = plan.call('wait for the process', 'wait4', -1, status.address, noHang);
+    plan.whenEqual(reapedPid, pid, leave);
+    plan.when(reapedPid, 'zero', () =>
       plan.whenEqual(plan.tryCall('rt_sigtimedwait', awaitedSignals, 0, 0, 8), SIG.TERM, () => {
         const processGroup = plan.tryCall('getpgid', pid);
         plan.when(processGroup, 'positive', () =>

@@ -49,13 +49,13 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
   const { root, linux } = spec;
   const { terminal, cwd } = spec.process;
   const createsDevices = !spec.mounts.some(({ type, destination }) => type === 'bind' && destination === '/dev');
-  const devices = defaultDevices.map((path) => ({
+  const deviceMounts = defaultDevices.map((path) => ({
     type: 'bind',
     source: path,
     destination: path,
     options: [],
   }));
-  const mounts = [...spec.mounts.filter(({ type }) => type !== 'proc'), ...(createsDevices ? devices : [])];
+  const mounts = [...spec.mounts.filter(({ type }) => type !== 'proc'), ...(createsDevices ? deviceMounts : [])];
   const inProc = mounts.find(({ destination }) => `${destination}/`.startsWith('/proc/'));
   if (inProc !== undefined) throw new UnsupportedFeatureError(`a mount at ${inProc.destination}`);
 
@@ -67,9 +67,9 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
     moveDescriptor(plan, open(plan, source, O.PATH), firstSourceDescriptor + index);
   const descriptorOf = (source: string) => String(firstSourceDescriptor + sources.indexOf(source));
   const [hostRoot, containerRoot] = [open(plan, '/', O.PATH), open(plan, root.path, O.PATH)];
-  const descriptors = open(plan, '/proc/self/fd', O.PATH);
+  const fdDirectory = open(plan, '/proc/self/fd', O.PATH);
   plan.call('chroot', 'chroot', root.path);
-  plan.call('chdir', 'fchdir', descriptors);
+  plan.call('chdir', 'fchdir', fdDirectory);
   setFileOwner();
 
   for (const entry of mounts) {
@@ -100,7 +100,7 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
   for (const descriptor of [
     hostRoot,
     containerRoot,
-    descriptors,
+    fdDirectory,
     ...sources.map((_, index) => firstSourceDescriptor + index),
   ])
     plan.tryCall('close', descriptor);

@@ -56,12 +56,12 @@ export function pausePlan(options: PauseOptions): Uint8Array {
   if (namespaces.pid) sealExecutable(plan, ['/pause', options.planFile]);
   plan.tryCall('prctl', PR.SET_NAME, 'pause');
   recordProcess(plan, plan.tryCall('getpid'), options.record);
-  const flags = (['network', 'uts', 'ipc'] as const).reduce(
+  const namespaceFlags = (['network', 'uts', 'ipc'] as const).reduce(
     (sum, type) => sum | (namespaces[type] ? NEW[type] : 0),
     0,
   );
-  if (users === undefined) plan.call('make namespaces', 'unshare', flags);
-  else makeUserNamespace(plan, users, flags);
+  if (users === undefined) plan.call('make namespaces', 'unshare', namespaceFlags);
+  else makeUserNamespace(plan, users, namespaceFlags);
   plan.call('make a mount namespace', 'unshare', NEW.mount);
   detachMounts(plan);
   const owner = users === undefined ? '' : `,uid=${users.firstId},gid=${users.firstId}`;
@@ -102,17 +102,17 @@ const sleep = (plan: Plan) => plan.loop(() => plan.tryCall('ppoll'));
  * A child creates the namespaces and stops. This process writes the child's id maps, takes over the
  * namespaces and kills the child.
  */
-function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>, flags: number): void {
+function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>, namespaceFlags: number): void {
   const untilStopped = 2;
   const stop = () => {
     killOnParentExit(plan);
     plan.tryCall('kill', plan.tryCall('getpid'), SIG.STOP);
     plan.exit(0);
   };
-  const childPid = fork(plan, stop, NEW.user | flags);
+  const childPid = fork(plan, stop, NEW.user | namespaceFlags);
   plan.call('wait for the user namespace', 'wait4', childPid, 0, untilStopped);
   plan.call('chdir /proc', 'chdir', '/proc');
-  plan.call('find the user namespace', 'chdir', plan.decimal(childPid).text);
+  plan.call('find the user namespace', 'chdir', plan.formatDecimal(childPid).text);
   for (const map of ['uid_map', 'gid_map']) writeFile(plan, map, `0 ${users.firstId} ${users.count}`);
   moveDescriptor(plan, open(plan, 'ns/user', O.RDONLY), userNamespaceDescriptor);
   for (const name of ['net', 'uts', 'ipc']) {

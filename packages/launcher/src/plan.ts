@@ -64,7 +64,7 @@ export class Plan {
   readonly #constantAddresses = new Map<number | string, number>();
   readonly #steps: Step[] = [];
   readonly #errno: Variable;
-  readonly #explainErrno: Label = { stepIndex: 0 };
+  readonly #errnoHandler: Label = { stepIndex: 0 };
 
   constructor(architecture: Architecture) {
     this.architecture = architecture;
@@ -110,7 +110,7 @@ export class Plan {
     this.when(result, 'failed', () => {
       this.set(this.#errno, result);
       this.print(this.errorOutput, `${errorContext}: `);
-      this.#goTo(this.#explainErrno);
+      this.#goTo(this.#errnoHandler);
     });
     return result;
   }
@@ -173,12 +173,12 @@ export class Plan {
 
   /** Writes a number of at most seven digits, such as a pid. */
   writeNumber(descriptor: Value, number: Variable): Variable {
-    const { text, length } = this.decimal(number);
+    const { text, length } = this.formatDecimal(number);
     return this.tryCall('write', descriptor, text, length);
   }
 
   /** Formats a number of at most seven digits. `text` is an address. */
-  decimal(number: Variable): { readonly text: number; readonly length: Variable } {
+  formatDecimal(number: Variable): { readonly text: number; readonly length: Variable } {
     const [remainder, digits, length] = [this.variable(), this.variable(), this.variable()];
     this.set(remainder, number);
     this.set(digits, 0);
@@ -201,7 +201,7 @@ export class Plan {
   /** Returns the file for the launcher. No step may be added afterwards. */
   encode(): Uint8Array {
     this.fail('the plan has no end');
-    this.#explainErrno.stepIndex = this.#steps.length;
+    this.#errnoHandler.stepIndex = this.#steps.length;
     for (const [number, text] of errorTexts) this.whenEqual(this.#errno, -number, () => this.fail(text));
     this.print(this.errorOutput, 'errno ');
     this.writeNumber(this.errorOutput, this.compute('multiply', this.#errno, -1));

@@ -30,8 +30,8 @@ export function execContainerProcess(
   if (noNewPrivileges) plan.call('set no_new_privs', 'prctl', PR.SET_NO_NEW_PRIVS, 1);
   for (let capability = 0; capability < 64; capability += 1) {
     if (capabilities.bounding.includes(capabilityNames[capability] ?? '')) continue;
-    const dropped = plan.tryCall('prctl', PR.CAPBSET_DROP, capability);
-    if (capability < minCapabilityCount) plan.check('drop capabilities', dropped);
+    const dropResult = plan.tryCall('prctl', PR.CAPBSET_DROP, capability);
+    if (capability < minCapabilityCount) plan.check('drop capabilities', dropResult);
   }
   // Without no_new_privs, the seccomp filter must be set while the process is still privileged. With
   // no_new_privs, the filter is set last, so that the profile need not allow the setup calls.
@@ -89,16 +89,16 @@ function setSeccompFilter(plan: Plan, profile: SeccompProfile): void {
 
 /** Returns the path of the program. The messages are those of Go's exec.LookPath, which runc uses. */
 function findProgram(plan: Plan, { args: [name = ''], env }: Process): Variable {
-  const [exists, executable] = [0, 1];
+  const [existsMode, executableMode] = [0, 1];
   const program = plan.variable();
-  const folders = env.findLast((entry) => entry.startsWith('PATH='))?.slice('PATH='.length) ?? '';
+  const searchPath = env.findLast((entry) => entry.startsWith('PATH='))?.slice('PATH='.length) ?? '';
   const isPath = name.includes('/');
-  const candidates = isPath ? [name] : folders.split(':').map((folder) => posix.join(folder || '.', name));
+  const candidates = isPath ? [name] : searchPath.split(':').map((folder) => posix.join(folder || '.', name));
   plan.block((onFound) => {
-    if (isPath) plan.call(`exec: "${name}": stat ${name}`, 'faccessat', AT.FDCWD, name, exists);
+    if (isPath) plan.call(`exec: "${name}": stat ${name}`, 'faccessat', AT.FDCWD, name, existsMode);
     for (const path of candidates) {
       plan.set(program, path);
-      const accessResult = plan.tryCall('faccessat', AT.FDCWD, path, executable);
+      const accessResult = plan.tryCall('faccessat', AT.FDCWD, path, executableMode);
       plan.when(accessResult, 'succeeded', () => whenFolder(plan, path, () => undefined, onFound));
     }
     plan.fail(`exec: "${name}": ${isPath ? 'permission denied' : 'executable file not found in $PATH'}`);

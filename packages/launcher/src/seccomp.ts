@@ -47,16 +47,16 @@ const returnWith = (result: number): Instruction[] => [[opcodes.return, 0, 0, re
  * instructions.
  */
 function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skipped: number): Instruction[] {
-  const [low, high] = [offsets.arguments + 8 * index, offsets.arguments + 8 * index + 4];
-  const halves = (whole: number) => [Math.floor(whole / 2 ** 32) >>> 0, (whole % 2 ** 32) >>> 0] as const;
-  const [high1, low1] = halves(value);
-  const [high2, low2] = halves(valueTwo);
+  const [low, highOffset] = [offsets.arguments + 8 * index, offsets.arguments + 8 * index + 4];
+  const splitHalves = (whole: number) => [Math.floor(whole / 2 ** 32) >>> 0, (whole % 2 ** 32) >>> 0] as const;
+  const [valueHigh, low1] = splitHalves(value);
+  const [valueTwoHigh, low2] = splitHalves(valueTwo);
   switch (op) {
     case 'SCMP_CMP_EQ':
       return [
         ...([
-          [opcodes.load, 0, 0, high],
-          [opcodes.equal, 0, skipped + 2, high1],
+          [opcodes.load, 0, 0, highOffset],
+          [opcodes.equal, 0, skipped + 2, valueHigh],
         ] as const),
         ...([
           [opcodes.load, 0, 0, low],
@@ -66,8 +66,8 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
     case 'SCMP_CMP_NE':
       return [
         ...([
-          [opcodes.load, 0, 0, high],
-          [opcodes.equal, 0, 2, high1],
+          [opcodes.load, 0, 0, highOffset],
+          [opcodes.equal, 0, 2, valueHigh],
         ] as const),
         ...([
           [opcodes.load, 0, 0, low],
@@ -77,9 +77,9 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
     case 'SCMP_CMP_MASKED_EQ':
       return [
         ...([
-          [opcodes.load, 0, 0, high],
-          [opcodes.and, 0, 0, high1],
-          [opcodes.equal, 0, skipped + 3, high2],
+          [opcodes.load, 0, 0, highOffset],
+          [opcodes.and, 0, 0, valueHigh],
+          [opcodes.equal, 0, skipped + 3, valueTwoHigh],
         ] as const),
         ...([
           [opcodes.load, 0, 0, low],
@@ -91,9 +91,9 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
     case 'SCMP_CMP_GT':
       return [
         ...([
-          [opcodes.load, 0, 0, high],
-          [opcodes.greater, 3, 0, high1],
-          [opcodes.equal, 0, skipped + 2, high1],
+          [opcodes.load, 0, 0, highOffset],
+          [opcodes.greater, 3, 0, valueHigh],
+          [opcodes.equal, 0, skipped + 2, valueHigh],
         ] as const),
         ...([
           [opcodes.load, 0, 0, low],
@@ -104,9 +104,9 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
     case 'SCMP_CMP_LE':
       return [
         ...([
-          [opcodes.load, 0, 0, high],
-          [opcodes.greater, skipped + 3, 0, high1],
-          [opcodes.equal, 0, 2, high1],
+          [opcodes.load, 0, 0, highOffset],
+          [opcodes.greater, skipped + 3, 0, valueHigh],
+          [opcodes.equal, 0, 2, valueHigh],
         ] as const),
         ...([
           [opcodes.load, 0, 0, low],

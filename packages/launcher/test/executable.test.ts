@@ -8,8 +8,8 @@ import { Plan } from '../src/plan.js';
 
 const isInstalled = (program: string) => spawnSync(program, ['--version']).status === 0;
 const machines = [
-  { architecture: 'amd64', gnu: 'x86_64', nodeArch: 'x64' },
-  { architecture: 'arm64', gnu: 'aarch64', nodeArch: 'arm64' },
+  { architecture: 'amd64', gnuArch: 'x86_64', nodeArch: 'x64' },
+  { architecture: 'arm64', gnuArch: 'aarch64', nodeArch: 'arm64' },
 ] as const;
 
 /**
@@ -49,9 +49,9 @@ function samplePlan(architecture: Architecture): Uint8Array {
   return plan.encode();
 }
 
-for (const { architecture, gnu, nodeArch } of machines) {
+for (const { architecture, gnuArch, nodeArch } of machines) {
   t.test(`the machine code for ${architecture} matches its assembler source`, async (t) => {
-    const [assembler, objcopy] = [`${gnu}-linux-gnu-as`, `${gnu}-linux-gnu-objcopy`];
+    const [assembler, objcopy] = [`${gnuArch}-linux-gnu-as`, `${gnuArch}-linux-gnu-objcopy`];
     if (!isInstalled(assembler)) return void t.pass(t.name, { skip: `needs ${assembler} (from binutils)` });
     const folder = t.testdir();
     const source = fileURLToPath(new URL(`../../assembler/${architecture}.s`, import.meta.url));
@@ -61,7 +61,7 @@ for (const { architecture, gnu, nodeArch } of machines) {
   });
 
   t.test(`the launcher for ${architecture} runs a plan`, async (t) => {
-    const emulator = process.arch === nodeArch ? [] : [`qemu-${gnu}-static`];
+    const emulator = process.arch === nodeArch ? [] : [`qemu-${gnuArch}-static`];
     if (process.platform !== 'linux' || !emulator.every(isInstalled))
       return void t.pass(t.name, { skip: `needs ${['Linux', ...emulator].join(' and ')}` });
     const folder = t.testdir();

@@ -7,8 +7,8 @@ import { addressesOf, hasOwnNetwork, includesPort, type PolicyIndex } from './po
  */
 export function allowed(index: PolicyIndex, connection: Connection): Verdict {
   const { from, to } = connection;
-  const egress = decide(index, connection, 'egress');
-  const ingress = decide(index, connection, 'ingress');
+  const egress = evaluateDirection(index, connection, 'egress');
+  const ingress = evaluateDirection(index, connection, 'ingress');
   const always = isSamePod(from, to)
     ? 'itself'
     : isNodeOf(from, to) || isNodeOf(to, from)
@@ -21,7 +21,7 @@ export function allowed(index: PolicyIndex, connection: Connection): Verdict {
  * Evaluates one direction: the source pod's policies for `egress`, or the target pod's policies for
  * `ingress`.
  */
-function decide(index: PolicyIndex, connection: Connection, direction: Direction): Decision {
+function evaluateDirection(index: PolicyIndex, connection: Connection, direction: Direction): Decision {
   const { from, to } = connection;
   const [subject, counterpart] = direction === 'egress' ? [from, to] : [to, from];
   if (!('pod' in subject) || !hasOwnNetwork(subject.pod)) return { allowed: true, reason: 'notPod' };

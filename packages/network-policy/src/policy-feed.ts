@@ -23,7 +23,7 @@ export interface ObjectCache<T> {
   readonly size: number;
   list(): T[];
   /** Calls back for all existing objects, then for changes. */
-  handle(handlers: { changed?(object: T, oldObject: T | undefined): void; deleted?(): void }): void;
+  addHandlers(handlers: { changed?(object: T, oldObject: T | undefined): void; deleted?(): void }): void;
   whenSynced(): Promise<void>;
   start(): void;
   stop(): void;
@@ -37,7 +37,7 @@ export interface PolicyFeedOptions {
    */
   readonly slices: ObjectCache<EndpointSlice>;
   /** Whether nodes() is needed. */
-  readonly followsNodes: boolean;
+  readonly watchesNodes: boolean;
 }
 
 /**
@@ -54,17 +54,17 @@ export class PolicyFeed {
   #index: PolicyIndex | undefined;
   #watchesPods = false;
 
-  constructor({ createCache, slices, followsNodes }: PolicyFeedOptions) {
+  constructor({ createCache, slices, watchesNodes }: PolicyFeedOptions) {
     this.#policies = createCache<NetworkPolicy>(networkPolicyKind);
     this.#pods = createCache<Pod>(podKind);
     this.#namespaces = createCache<Namespace>(namespaceKind);
-    this.#nodes = followsNodes ? createCache<Node>(nodeKind) : undefined;
+    this.#nodes = watchesNodes ? createCache<Node>(nodeKind) : undefined;
     this.#slices = slices;
     const invalidate = () => this.#invalidate();
-    this.#policies.handle({ changed: () => this.#watchPods() });
+    this.#policies.addHandlers({ changed: () => this.#watchPods() });
     for (const informer of [this.#policies, this.#pods, this.#namespaces, slices])
-      informer.handle({ changed: invalidate, deleted: invalidate });
-    this.#nodes?.handle({
+      informer.addHandlers({ changed: invalidate, deleted: invalidate });
+    this.#nodes?.addHandlers({
       changed: (node, oldObject) => {
         if (JSON.stringify(node.status?.addresses) !== JSON.stringify(oldObject?.status?.addresses)) invalidate();
       },
@@ -92,7 +92,7 @@ export class PolicyFeed {
   }
 
   /**
-   * All nodes. The list is empty until the first policy appears, and always empty unless `followsNodes` is
+   * All nodes. The list is empty until the first policy appears, and always empty unless `watchesNodes` is
    * set.
    */
   nodes(): readonly Node[] {

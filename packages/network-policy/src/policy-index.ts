@@ -196,6 +196,6 @@ export function includesPort(
   if (ports.protocol !== protocol) return false;
   if ('first' in ports) return port >= ports.first && port <= ports.last;
   return (target?.ports ?? []).some(
-    (declared) => declared.name === ports.name && declared.protocol === protocol && declared.number === port,
+    (containerPort) => containerPort.name === ports.name && containerPort.protocol === protocol && containerPort.number === port,
   );
 }

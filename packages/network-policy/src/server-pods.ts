@@ -17,7 +17,7 @@ const serviceNameLabel = 'kubernetes.io/service-name';
 /** The port that policies name for DNS. */
 export const dnsPort = 53;
 
-const dns: ServerComponent = { name: 'kube-dns', labels: { 'k8s-app': 'kube-dns' }, port: () => dnsPort };
+const dnsComponent: ServerComponent = { name: 'kube-dns', labels: { 'k8s-app': 'kube-dns' }, port: () => dnsPort };
 const ingress: ServerComponent = {
   name: 'kubelab-ingress',
   labels: { 'app.kubernetes.io/name': 'kubelab-ingress' },
@@ -37,7 +37,7 @@ export interface ServerPod {
   }[];
 }
 
-export const dnsServers = (slices: readonly EndpointSlice[]): ServerPod[] => serversOf(dns, slices);
+export const dnsServers = (slices: readonly EndpointSlice[]): ServerPod[] => serversOf(dnsComponent, slices);
 export const ingressServers = (slices: readonly EndpointSlice[]): ServerPod[] => serversOf(ingress, slices);
 
 /**
@@ -77,7 +77,7 @@ function podOf(
   address: string,
   ports: readonly { readonly name: string; readonly protocol: string; readonly policyPort: number }[],
 ): Pod {
-  const declared = ports.map((port) => ({
+  const containerPorts = ports.map((port) => ({
     name: port.name,
     protocol: port.protocol,
     containerPort: port.policyPort,
@@ -86,7 +86,7 @@ function podOf(
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: `${name}-${address}`, namespace, labels },
-    spec: { containers: [{ name, ports: declared }] },
+    spec: { containers: [{ name, ports: containerPorts }] },
     status: { podIP: address },
   };
 }

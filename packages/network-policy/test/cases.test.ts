@@ -15,9 +15,9 @@ interface Case {
   readonly denied?: readonly string[];
 }
 
-const everything = { podSelector: {} };
-const denyIngress = policy({ ...everything, policyTypes: ['Ingress'] }, { name: 'deny' });
-const denyEgress = policy({ ...everything, policyTypes: ['Egress'] }, { name: 'deny-egress' });
+const allPods = { podSelector: {} };
+const denyIngress = policy({ ...allPods, policyTypes: ['Ingress'] }, { name: 'deny' });
+const denyEgress = policy({ ...allPods, policyTypes: ['Egress'] }, { name: 'deny-egress' });
 
 const cases: readonly Case[] = [
   {
@@ -33,7 +33,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'without policyTypes and egress rules, egress stays open',
-    policies: [policy({ ...everything, ingress: [] })],
+    policies: [policy({ ...allPods, ingress: [] })],
     denied: ['y/b -> x/b:80'],
     permitted: ['x/b -> y/b:80'],
   },
@@ -51,17 +51,17 @@ const cases: readonly Case[] = [
   },
   {
     title: 'egress rules without Egress in policyTypes have no effect',
-    policies: [policy({ ...everything, policyTypes: ['Ingress'], ingress: [{}], egress: [] })],
+    policies: [policy({ ...allPods, policyTypes: ['Ingress'], ingress: [{}], egress: [] })],
     permitted: ['x/b -> y/b:80', 'y/b -> x/b:80'],
   },
   {
     title: 'an empty list of rules allows nothing',
-    policies: [policy({ ...everything, ingress: [] })],
+    policies: [policy({ ...allPods, ingress: [] })],
     denied: ['x/b -> x/c:80', '198.51.100.7 -> x/c:80'],
   },
   {
     title: 'one empty rule allows everything',
-    policies: [policy({ ...everything, ingress: [{}] })],
+    policies: [policy({ ...allPods, ingress: [{}] })],
     permitted: ['y/b -> x/c:80', '198.51.100.7 -> x/c:53/UDP'],
   },
   {
@@ -80,7 +80,7 @@ const cases: readonly Case[] = [
     title: 'one peer with two selectors: both must match',
     policies: [
       policy({
-        ...everything,
+        ...allPods,
         ingress: [{ from: [{ namespaceSelector: selectNamespace('y'), podSelector: selectPod('b') }] }],
       }),
     ],
@@ -91,7 +91,7 @@ const cases: readonly Case[] = [
     title: 'two peers with one selector each: one of them must match',
     policies: [
       policy({
-        ...everything,
+        ...allPods,
         ingress: [{ from: [{ namespaceSelector: selectNamespace('y') }, { podSelector: selectPod('b') }] }],
       }),
     ],
@@ -100,13 +100,13 @@ const cases: readonly Case[] = [
   },
   {
     title: 'namespaceSelector {} matches all pods of all namespaces, but no external address',
-    policies: [policy({ ...everything, ingress: [{ from: [{ namespaceSelector: {} }] }] })],
+    policies: [policy({ ...allPods, ingress: [{ from: [{ namespaceSelector: {} }] }] })],
     permitted: ['x/b -> x/a:80', 'y/c -> x/a:80'],
     denied: ['198.51.100.7 -> x/a:80'],
   },
   {
     title: 'a podSelector alone matches pods in the namespace of the policy',
-    policies: [policy({ ...everything, ingress: [{ from: [{ podSelector: {} }] }] })],
+    policies: [policy({ ...allPods, ingress: [{ from: [{ podSelector: {} }] }] })],
     permitted: ['x/b -> x/a:80'],
     denied: ['y/b -> x/a:80'],
   },
@@ -129,36 +129,36 @@ const cases: readonly Case[] = [
   },
   {
     title: 'a port without protocol is a TCP port',
-    policies: [policy({ ...everything, ingress: [{ ports: [{ port: 53 }] }] })],
+    policies: [policy({ ...allPods, ingress: [{ ports: [{ port: 53 }] }] })],
     permitted: ['y/b -> x/b:53'],
     denied: ['y/b -> x/b:53/UDP', 'y/b -> x/b:53/SCTP'],
   },
   {
     title: 'a protocol without port stands for all its ports',
-    policies: [policy({ ...everything, ingress: [{ ports: [{ protocol: 'UDP' }] }] })],
+    policies: [policy({ ...allPods, ingress: [{ ports: [{ protocol: 'UDP' }] }] })],
     permitted: ['y/b -> x/b:53/UDP', 'y/b -> x/b:9999/UDP'],
     denied: ['y/b -> x/b:53'],
   },
   {
     title: 'a named port is resolved for each target pod',
-    policies: [policy({ ...everything, ingress: [{ ports: [{ port: 'http' }] }] })],
+    policies: [policy({ ...allPods, ingress: [{ ports: [{ port: 'http' }] }] })],
     permitted: ['y/b -> x/b:80', 'y/b -> x/c:8080'],
     denied: ['y/b -> x/b:8080', 'y/b -> x/c:80'],
   },
   {
     title: 'a named port also works for egress, but not for external addresses',
-    policies: [policy({ ...everything, policyTypes: ['Egress'], egress: [{ ports: [{ port: 'http' }] }] })],
+    policies: [policy({ ...allPods, policyTypes: ['Egress'], egress: [{ ports: [{ port: 'http' }] }] })],
     permitted: ['x/b -> y/b:80', 'x/b -> y/c:8080'],
     denied: ['x/b -> y/c:80', 'x/b -> 198.51.100.7:80'],
   },
   {
     title: 'a named port with another protocol, or that no container has, opens nothing',
-    policies: [policy({ ...everything, ingress: [{ ports: [{ port: 'dns' }, { port: 'absent' }] }] })],
+    policies: [policy({ ...allPods, ingress: [{ ports: [{ port: 'dns' }, { port: 'absent' }] }] })],
     denied: ['y/b -> x/b:53', 'y/b -> x/b:53/UDP', 'y/b -> x/b:80'],
   },
   {
     title: 'a range of ports includes both ends',
-    policies: [policy({ ...everything, ingress: [{ ports: [{ port: 80, endPort: 82 }] }] })],
+    policies: [policy({ ...allPods, ingress: [{ ports: [{ port: 80, endPort: 82 }] }] })],
     permitted: ['y/b -> x/b:80', 'y/b -> x/b:81', 'y/b -> x/b:82'],
     denied: ['y/b -> x/b:79', 'y/b -> x/b:83'],
   },
@@ -174,8 +174,8 @@ const cases: readonly Case[] = [
   {
     title: 'both sides must allow a connection',
     policies: [
-      policy({ ...everything, policyTypes: ['Egress'], egress: [{}] }),
-      policy({ ...everything, ingress: [] }, { namespace: 'y' }),
+      policy({ ...allPods, policyTypes: ['Egress'], egress: [{}] }),
+      policy({ ...allPods, ingress: [] }, { namespace: 'y' }),
     ],
     permitted: ['x/b -> z/b:80'],
     denied: ['x/b -> y/b:80'],
@@ -208,8 +208,8 @@ const cases: readonly Case[] = [
   {
     title: 'an ipBlock that contains pod addresses matches those pods too',
     policies: [
-      policy({ ...everything, ingress: [{ from: [{ ipBlock: { cidr: '10.244.0.0/16' } }] }] }),
-      policy({ ...everything, ingress: [{ from: [{ ipBlock: { cidr: '::/0' } }] }] }, { namespace: 'y' }),
+      policy({ ...allPods, ingress: [{ from: [{ ipBlock: { cidr: '10.244.0.0/16' } }] }] }),
+      policy({ ...allPods, ingress: [{ from: [{ ipBlock: { cidr: '::/0' } }] }] }, { namespace: 'y' }),
     ],
     permitted: ['y/b -> x/b:80'],
     denied: ['198.51.100.7 -> x/b:80', 'x/b -> y/b:80'],
@@ -265,17 +265,17 @@ t.test('changing the labels of a pod or namespace changes the verdict', async (t
 });
 
 t.test('pods with hostNetwork count as their node', async (t) => {
-  const host: Pod = {
+  const hostNetworkPod: Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'host', namespace: 'x', labels: { pod: 'b' } },
     spec: { hostNetwork: true, containers: [] },
     status: { podIP: '192.0.2.2', hostIP: '192.0.2.2' },
   };
-  const objects = { pods: [...pods, host], namespaces };
-  const fromB = policy({ ...everything, ingress: [{ from: [{ podSelector: selectPod('b') }] }] });
-  t.equal(query([fromB], 'x/host -> x/a:80', objects).allowed, false, 'selectors ignore the hostNetwork pod');
-  t.equal(query([fromB], 'x/host -> x/b:80', objects).allowed, true, 'x/host is on the node of x/b');
+  const objects = { pods: [...pods, hostNetworkPod], namespaces };
+  const allowFromB = policy({ ...allPods, ingress: [{ from: [{ podSelector: selectPod('b') }] }] });
+  t.equal(query([allowFromB], 'x/host -> x/a:80', objects).allowed, false, 'selectors ignore the hostNetwork pod');
+  t.equal(query([allowFromB], 'x/host -> x/b:80', objects).allowed, true, 'x/host is on the node of x/b');
   t.strictSame(query([denyIngress], 'y/a -> x/host:80', objects).ingress, { allowed: true, reason: 'notPod' });
 });
 
@@ -301,9 +301,9 @@ t.test('the verdict names the policy and the rule', async (t) => {
 t.test('policies select the ingress controller as a client and as a target', async (t) => {
   const labels = { 'app.kubernetes.io/name': 'kubelab-ingress' };
   const peers = [{ namespaceSelector: {}, podSelector: labelled(labels) }];
-  const fromIngress = policy({ ...everything, ingress: [{ from: peers }] });
+  const fromIngress = policy({ ...allPods, ingress: [{ from: peers }] });
   const toIngress = policy({
-    ...everything,
+    ...allPods,
     policyTypes: ['Egress'],
     egress: [{ to: peers, ports: [{ port: 443 }] }],
   });
@@ -356,7 +356,7 @@ t.test(
       ports: [{ name: 'dns', port: 10053, protocol: 'UDP' }],
     });
     const allowDns = policy({
-      ...everything,
+      ...allPods,
       policyTypes: ['Egress'],
       egress: [
         {
@@ -366,15 +366,15 @@ t.test(
       ],
     });
     const slices = [slice('kube-dns'), slice('other')];
-    const decide = (policies: readonly NetworkPolicy[], address: string, port = 10053) => {
+    const isDnsAllowed = (policies: readonly NetworkPolicy[], address: string, port = 10053) => {
       const index = new PolicyIndex({ policies, pods, namespaces, slices });
       const target = index.targetAt(address, port);
       return allowed(index, { from: index.partyAt('10.244.1.10'), ...target, protocol: 'UDP' }).allowed;
     };
-    t.equal(decide([denyEgress], '127.32.0.230'), false);
-    t.equal(decide([denyEgress, allowDns], '127.32.0.230'), true);
-    t.equal(decide([denyEgress, allowDns], '127.32.0.240'), false);
-    t.equal(decide([denyEgress, allowDns], '127.32.0.230', 6443), false, 'another port of the DNS address');
+    t.equal(isDnsAllowed([denyEgress], '127.32.0.230'), false);
+    t.equal(isDnsAllowed([denyEgress, allowDns], '127.32.0.230'), true);
+    t.equal(isDnsAllowed([denyEgress, allowDns], '127.32.0.240'), false);
+    t.equal(isDnsAllowed([denyEgress, allowDns], '127.32.0.230', 6443), false, 'another port of the DNS address');
     const party = new PolicyIndex({ policies: [], pods, namespaces, slices }).partyAt('127.32.0.230');
     t.strictSame(
       party,

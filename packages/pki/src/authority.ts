@@ -94,13 +94,13 @@ export function isUsable(
   if (Date.parse(certificate.validTo) < expectedSubject.untilMs) return false;
   const altNames = certificate.subjectAltName?.split(', ') ?? [];
   const hosts = altNames.flatMap((name) => /^(?:DNS|IP Address):(.*)/.exec(name)?.[1] ?? []);
-  const encoded = (host: string) => encodeHost(host).toString('hex');
+  const encodeHostHex = (host: string) => encodeHost(host).toString('hex');
   const { commonName, organizations } = identityOf(pair.certPem);
   return (
     commonName === expectedSubject.commonName &&
     sameSet(organizations, expectedSubject.organizations) &&
     hosts.length === altNames.length &&
-    sameSet(hosts.map(encoded), expectedSubject.hosts.map(encoded)) &&
+    sameSet(hosts.map(encodeHostHex), expectedSubject.hosts.map(encodeHostHex)) &&
     certificate.checkIssued(issuer.certificate) &&
     certificate.verify(issuer.certificate.publicKey)
   );

@@ -1,9 +1,9 @@
 // A minimal X.509 encoder (RFC 5280) for the certificates of kubelab's components. The general X.509 library,
 // which handles users' CSRs, would add half a second to the start of a new cluster.
 import { createHash, type KeyObject, sign, X509Certificate } from 'node:crypto';
-import { elements, encode, tags } from './der.js';
+import { decodeElements, encode, tags } from './der.js';
 
-const hex = (text: string) => Buffer.from(text, 'hex');
+const fromHex = (text: string) => Buffer.from(text, 'hex');
 const sequence = (...parts: Uint8Array[]) => encode(tags.sequence, ...parts);
 
 /** Encoded object identifiers. */
@@ -21,7 +21,7 @@ const identifiers = {
   ecdsaWithSha256: '2a8648ce3d040302',
 } as const;
 type Identifier = keyof typeof identifiers;
-const identifier = (name: Identifier) => encode(tags.objectIdentifier, hex(identifiers[name]));
+const identifier = (name: Identifier) => encode(tags.objectIdentifier, fromHex(identifiers[name]));
 
 /** Context-specific ASN.1 tags. */
 const fieldTags = { version: 0xa0, extensions: 0xa3, keyIdentifier: 0x80, dnsName: 0x82, ipAddress: 0x87 };
@@ -51,8 +51,8 @@ export function signCertificate(fields: CertificateFields, issuerKey: KeyObject)
     throw new Error(`the key of the certificate authority must be ECDSA, not ${issuerKey.asymmetricKeyType}`);
   const algorithm = sequence(identifier('ecdsaWithSha256'));
   const signed = sequence(
-    encode(fieldTags.version, encode(tags.integer, hex('02'))), // Version 3.
-    encode(tags.integer, hex(fields.serialNumber)),
+    encode(fieldTags.version, encode(tags.integer, fromHex('02'))), // Version 3.
+    encode(tags.integer, fromHex(fields.serialNumber)),
     algorithm,
     fields.issuer.name,
     sequence(encodeTime(fields.notBefore), encodeTime(fields.notAfter)),
@@ -60,7 +60,7 @@ export function signCertificate(fields: CertificateFields, issuerKey: KeyObject)
     fields.subject.publicKey,
     encode(fieldTags.extensions, sequence(...fields.extensions)),
   );
-  const signature = encode(tags.bitString, hex('00'), sign('sha256', signed, issuerKey));
+  const signature = encode(tags.bitString, fromHex('00'), sign('sha256', signed, issuerKey));
   return new X509Certificate(sequence(signed, algorithm, signature)).toString();
 }
 
@@ -83,14 +83,14 @@ export function encodeName(commonName: string, organizations: readonly string[])
 
 /** Returns the subject with its original bytes, because Go matches issuer and subject names byte for byte. */
 export function subjectOf({ raw }: X509Certificate): Party {
-  const fields = elements(bodyAt(bodyAt(raw, 0), 0)).filter(({ tag }) => tag !== fieldTags.version);
+  const fields = decodeElements(bodyAt(bodyAt(raw, 0), 0)).filter(({ tag }) => tag !== fieldTags.version);
   const [_serialNumber, _algorithm, _issuer, _validity, name, publicKey] = fields;
   if (name === undefined || publicKey === undefined) throw new Error('the certificate has no subject');
   return { name: sequence(name.body), publicKey: sequence(publicKey.body) };
 }
 
 function bodyAt(der: Uint8Array, index: number): Uint8Array {
-  const element = elements(der)[index];
+  const element = decodeElements(der)[index];
   if (element === undefined) throw new Error('the certificate lacks a field');
   return element.body;
 }
@@ -109,7 +109,7 @@ const criticalExtension = (name: Identifier, value: Uint8Array) =>
 export function authorityExtensions(authority: Party): Uint8Array[] {
   return [
     criticalExtension('basicConstraints', sequence(encodedTrue)),
-    criticalExtension('keyUsage', encode(tags.bitString, hex(keyUsages.authority))),
+    criticalExtension('keyUsage', encode(tags.bitString, fromHex(keyUsages.authority))),
     extension('subjectKeyIdentifier', encode(tags.octetString, keyIdentifier(authority))),
   ];
 }
@@ -117,7 +117,7 @@ export function authorityExtensions(authority: Party): Uint8Array[] {
 export function leafExtensions(issuer: Party, hosts: readonly string[]): Uint8Array[] {
   return [
     criticalExtension('basicConstraints', sequence()),
-    criticalExtension('keyUsage', encode(tags.bitString, hex(keyUsages.leaf))),
+    criticalExtension('keyUsage', encode(tags.bitString, fromHex(keyUsages.leaf))),
     extension('extendedKeyUsage', sequence(identifier('serverAuth'), identifier('clientAuth'))),
     extension('authorityKeyIdentifier', sequence(encode(fieldTags.keyIdentifier, keyIdentifier(issuer)))),
     ...(hosts.length === 0 ? [] : [extension('subjectAltName', sequence(...hosts.map(encodeHost)))]),
@@ -140,5 +140,5 @@ export function encodeHost(host: string): Buffer {
   const [leadingHex = '', tail = ''] = halves.map((half) =>
     half.replaceAll(/(\w+):?/g, (_, group: string) => group.padStart(4, '0')),
   );
-  return encode(fieldTags.ipAddress, hex(leadingHex.padEnd(32 - tail.length, '0') + tail));
+  return encode(fieldTags.ipAddress, fromHex(leadingHex.padEnd(32 - tail.length, '0') + tail));
 }

@@ -23,13 +23,13 @@ interface Element {
  * Reads consecutive elements of tag, length and body. For lengths from 128 on, the first byte says how many
  * bytes the length takes (X.690, 8.1.3).
  */
-export function elements(der: Uint8Array): Element[] {
+export function decodeElements(der: Uint8Array): Element[] {
   const parsedElements: Element[] = [];
   for (let offset = 0; offset < der.length; ) {
     const [tag = 0, firstLengthByte = 0] = der.subarray(offset, offset + 2);
     const lengthBytes = firstLengthByte < 0x80 ? 0 : firstLengthByte & 0x7f;
-    const digits = der.subarray(offset + 2, offset + 2 + lengthBytes);
-    const length = firstLengthByte < 0x80 ? firstLengthByte : digits.reduce((sum, digit) => sum * 256 + digit, 0);
+    const lengthOctets = der.subarray(offset + 2, offset + 2 + lengthBytes);
+    const length = firstLengthByte < 0x80 ? firstLengthByte : lengthOctets.reduce((sum, digit) => sum * 256 + digit, 0);
     const bodyStart = offset + 2 + lengthBytes;
     if (firstLengthByte === 0x80 || bodyStart + length > der.length) throw new Error('an element is cut off');
     parsedElements.push({ tag, body: der.subarray(bodyStart, bodyStart + length) });
@@ -41,8 +41,8 @@ export function elements(der: Uint8Array): Element[] {
 /** Returns an element whose body consists of the parts. */
 export function encode(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
-  const digits: number[] = [];
-  for (let rest = length; rest > 0; rest >>>= 8) digits.unshift(rest & 0xff);
-  const header = length < 0x80 ? [tag, length] : [tag, 0x80 | digits.length, ...digits];
+  const lengthOctets: number[] = [];
+  for (let rest = length; rest > 0; rest >>>= 8) lengthOctets.unshift(rest & 0xff);
+  const header = length < 0x80 ? [tag, length] : [tag, 0x80 | lengthOctets.length, ...lengthOctets];
   return Buffer.concat([Uint8Array.from(header), ...parts]);
 }

@@ -113,10 +113,10 @@ export async function signRequest(
   const authorityKey = x509.PemConverter.decodeFirst(authority.keyPem);
   const issuer = new x509.X509Certificate(authority.certPem);
   const altNames = await subjectAltNamesOf(request);
-  const flags = options.usages.reduce((sum, usage) => sum | (keyUsages[usage] ?? 0), 0);
-  const extended = options.usages.flatMap((usage) => extendedUsages[usage] ?? []);
+  const keyUsageFlags = options.usages.reduce((sum, usage) => sum | (keyUsages[usage] ?? 0), 0);
+  const extendedKeyUsages = options.usages.flatMap((usage) => extendedUsages[usage] ?? []);
   const fromMs = options.durationMs < shortLifeMs ? options.nowMs : options.nowMs - backdateMs;
-  const endMs = Math.min(fromMs + options.durationMs, issuer.notAfter.getTime());
+  const expiresAtMs = Math.min(fromMs + options.durationMs, issuer.notAfter.getTime());
   const certificate = await x509.X509CertificateGenerator.create({
     subject: request.subjectName,
     issuer: issuer.subjectName,
@@ -127,11 +127,11 @@ export async function signRequest(
     signingAlgorithm: { name: 'ECDSA', hash: 'SHA-256' },
     serialNumber: serialText(options.serialNumber),
     notBefore: new Date(options.nowMs - backdateMs),
-    notAfter: new Date(endMs),
+    notAfter: new Date(expiresAtMs),
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
-      ...(flags === 0 ? [] : [new x509.KeyUsagesExtension(flags, true)]),
-      ...(extended.length === 0 ? [] : [new x509.ExtendedKeyUsageExtension(extended)]),
+      ...(keyUsageFlags === 0 ? [] : [new x509.KeyUsagesExtension(keyUsageFlags, true)]),
+      ...(extendedKeyUsages.length === 0 ? [] : [new x509.ExtendedKeyUsageExtension(extendedKeyUsages)]),
       await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
       ...(altNames === undefined ? [] : [altNames]),
     ],

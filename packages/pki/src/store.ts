@@ -53,10 +53,10 @@ export async function ensurePki(
   await world.disk.makeDirectory(directory);
   await ensureServiceAccountKeys(world, directory);
   const authority = await ensureAuthority(world, directory, clusterAuthority);
-  const frontProxy = await ensureAuthority(world, directory, frontProxyAuthority);
+  const frontProxyCa = await ensureAuthority(world, directory, frontProxyAuthority);
   await Promise.all([
     ...requests.map((request) => ensureCertificate(world, directory, authority, request)),
-    ensureCertificate(world, directory, frontProxy, frontProxyClient),
+    ensureCertificate(world, directory, frontProxyCa, frontProxyClient),
   ]);
 }
 

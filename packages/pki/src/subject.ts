@@ -1,4 +1,4 @@
-import { elements, tags } from './der.js';
+import { decodeElements, tags } from './der.js';
 
 /** CN and O of a certificate's subject, as a TLS server will read them. */
 export interface SubjectNames {
@@ -33,9 +33,9 @@ const attributeTypes: Readonly<Record<string, 'CN' | 'O'>> = { '550403': 'CN', '
  */
 export function subjectNames(name: Uint8Array): SubjectNames {
   const valuesByField = { CN: [] as string[], O: [] as string[] };
-  for (const set of elements(singleElementBody(name, tags.sequence)))
-    for (const attribute of elements(set.body)) {
-      const [type, value] = elements(attribute.body);
+  for (const set of decodeElements(singleElementBody(name, tags.sequence)))
+    for (const attribute of decodeElements(set.body)) {
+      const [type, value] = decodeElements(attribute.body);
       const field = attributeTypes[Buffer.from(type?.body ?? []).toString('hex')];
       if (field === undefined) continue;
       const decode = decoders.get(value?.tag ?? 0);
@@ -46,7 +46,7 @@ export function subjectNames(name: Uint8Array): SubjectNames {
 }
 
 function singleElementBody(der: Uint8Array, tag: number): Uint8Array {
-  const [element, ...trailingElements] = elements(der);
+  const [element, ...trailingElements] = decodeElements(der);
   if (element?.tag !== tag || trailingElements.length > 0) throw new Error('the subject is no sequence');
   return element.body;
 }

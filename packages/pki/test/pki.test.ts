@@ -67,21 +67,21 @@ t.test('a certificate contains its owner, groups and hosts, and works for server
 
 t.test('a certificate is reissued if its subject or hosts change, or if it is about to expire', async (t) => {
   await inWorld(async (world, skewClock) => {
-    const ensure = async (overrides: Partial<CertificateRequest> = {}) => {
+    const ensureCertificate = async (overrides: Partial<CertificateRequest> = {}) => {
       await ensurePki(world, directory, [{ ...request, ...overrides }]);
       return readPkiFile(world, 'node-1.crt');
     };
-    const originalPem = await ensure();
-    t.equal(await ensure(), originalPem, 'kept');
-    const withOtherName = await ensure({ commonName: 'system:node:node-2' });
+    const originalPem = await ensureCertificate();
+    t.equal(await ensureCertificate(), originalPem, 'kept');
+    const withOtherName = await ensureCertificate({ commonName: 'system:node:node-2' });
     t.not(withOtherName, originalPem, 'another name');
-    const grouped = await ensure({ organizations: ['system:nodes', 'more'] });
-    t.not(grouped, withOtherName, 'another group');
-    const fewer = await ensure({ hosts: ['node-1'] });
-    t.not(fewer, await ensure({ hosts: ['node-1', 'node-9'] }), 'other hosts');
-    const latestPem = await ensure();
+    const withExtraGroup = await ensureCertificate({ organizations: ['system:nodes', 'more'] });
+    t.not(withExtraGroup, withOtherName, 'another group');
+    const withFewerHosts = await ensureCertificate({ hosts: ['node-1'] });
+    t.not(withFewerHosts, await ensureCertificate({ hosts: ['node-1', 'node-9'] }), 'other hosts');
+    const latestPem = await ensureCertificate();
     skewClock(340 * dayMs);
-    t.not(await ensure(), latestPem, 'about to expire');
+    t.not(await ensureCertificate(), latestPem, 'about to expire');
   });
 });
 
@@ -161,9 +161,9 @@ t.test('a certificate can be replaced by an expired one, and the next start rene
     await ensurePki(world, directory, [request]);
     await reissueCertificate(world, directory, request, { expired: true });
     const nowMs = world.clock.nowMs();
-    const expired = new X509Certificate(await readPkiFile(world, 'node-1.crt'));
-    t.ok(Date.parse(expired.validTo) < nowMs && Date.parse(expired.validTo) > nowMs - 120_000);
-    t.ok(expired.verify(new X509Certificate(await readPkiFile(world, 'ca.crt')).publicKey), 'signed by the same CA');
+    const expiredCertificate = new X509Certificate(await readPkiFile(world, 'node-1.crt'));
+    t.ok(Date.parse(expiredCertificate.validTo) < nowMs && Date.parse(expiredCertificate.validTo) > nowMs - 120_000);
+    t.ok(expiredCertificate.verify(new X509Certificate(await readPkiFile(world, 'ca.crt')).publicKey), 'signed by the same CA');
     await ensurePki(world, directory, [request]);
     t.ok(Date.parse(new X509Certificate(await readPkiFile(world, 'node-1.crt')).validTo) > nowMs + 300 * dayMs);
     const previousPem = await readPkiFile(world, 'node-1.crt');

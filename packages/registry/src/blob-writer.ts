@@ -24,7 +24,7 @@ export class BlobWriter {
   readonly #isDurable: boolean;
   #hash: Hash;
   #flushedBytes = 0;
-  #flushing: Promise<void> = Promise.resolve();
+  #pendingFlush: Promise<void> = Promise.resolve();
 
   constructor(file: DiskFile, { algorithm, isDurable }: { algorithm: string; isDurable: boolean }) {
     this.#file = file;
@@ -69,12 +69,12 @@ export class BlobWriter {
   }
 
   async flush(): Promise<void> {
-    await this.#flushing;
+    await this.#pendingFlush;
     if (this.#isDurable) await this.#file.sync();
   }
 
   async close(): Promise<void> {
-    await Promise.allSettled([this.#flushing]);
+    await Promise.allSettled([this.#pendingFlush]);
     await this.#file.close();
   }
 
@@ -84,9 +84,9 @@ export class BlobWriter {
     await written;
     if (this.bytes - this.#flushedBytes < flushEveryBytes) return;
     this.#flushedBytes = this.bytes;
-    await this.#flushing;
-    this.#flushing = this.flush();
-    this.#flushing.catch(() => undefined); // The next flush reports the error.
+    await this.#pendingFlush;
+    this.#pendingFlush = this.flush();
+    this.#pendingFlush.catch(() => undefined); // The next flush reports the error.
   }
 
   #addToDigest(chunk: Uint8Array): void {

@@ -10,11 +10,11 @@ export class ByteReader {
   /** Returns the next bytes without consuming them. Returns fewer only at the end of the stream. */
   async peek(byteCount: number): Promise<Buffer> {
     const parts = [this.#buffer];
-    for (let have = this.#buffer.length; have < byteCount; ) {
+    for (let bufferedBytes = this.#buffer.length; bufferedBytes < byteCount; ) {
       const chunk = await this.#nextChunk();
       if (chunk === undefined) break;
       parts.push(chunk);
-      have += chunk.length;
+      bufferedBytes += chunk.length;
     }
     if (parts.length > 1) this.#buffer = Buffer.concat(parts);
     return this.#buffer.subarray(0, byteCount);

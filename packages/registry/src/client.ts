@@ -34,7 +34,7 @@ export interface RegistryClientOptions {
 }
 
 /** An image manifest or an image index, as fetched from the registry. */
-export interface Document {
+export interface ManifestDocument {
   readonly descriptor: Descriptor;
   readonly bytes: Buffer;
 }
@@ -66,7 +66,7 @@ export class RegistryClient {
   }
 
   /** Returns the digest of a tag without counting as a pull. Undefined: the registry does not report it. */
-  async digestOf(tag: string): Promise<string | undefined> {
+  async fetchDigest(tag: string): Promise<string | undefined> {
     const request: RegistryRequest = { method: 'HEAD', headers: { accept: manifestTypes } };
     const { headers, discard } = await this.#request(`manifests/${tag}`, request, ({ resolves }) => resolves);
     discard();
@@ -75,7 +75,7 @@ export class RegistryClient {
   }
 
   /** Fetches a manifest or an index, by tag or digest. */
-  async manifest(tagOrDigest: string): Promise<Document> {
+  async manifest(tagOrDigest: string): Promise<ManifestDocument> {
     const isByDigest = isDigest(tagOrDigest);
     const response = await this.#request(
       `manifests/${tagOrDigest}`,

@@ -25,7 +25,7 @@ export const isCompressed = (firstBytes: Buffer): boolean => isGzip(firstBytes) 
  * some tools declare the wrong media type. If the stream is damaged, rejects with TarError, or with an error
  * of zlib, whose code begins with `Z`.
  */
-export async function* decompressed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+export async function* decompress(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   const source = new ByteReader(chunks);
   try {
     const firstBytes = await source.peek(4);

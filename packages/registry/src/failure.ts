@@ -26,11 +26,11 @@ export const isWithoutTls = (error: unknown): boolean =>
  */
 export function toConnectionError(error: unknown, url: URL, host: RegistryHost): RegistryError {
   if (error instanceof RegistryError) return error;
-  const message = `failed to do request to ${url.host}: ${explain(error, url, host)}`;
+  const message = `failed to do request to ${url.host}: ${explainConnectionError(error, url, host)}`;
   return new RegistryError('unavailable', message, { cause: error });
 }
 
-function explain(error: unknown, url: URL, host: RegistryHost): string {
+function explainConnectionError(error: unknown, url: URL, host: RegistryHost): string {
   if (error instanceof ProxyError) return error.message;
   const code = codeOf(error);
   const message = messageOf(error) || code;

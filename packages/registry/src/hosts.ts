@@ -50,14 +50,14 @@ export function registryFolders(
  * `FOLDER/REGISTRY/hosts.toml` from the first folder that has one for the registry, or a `_default`. Rejects
  * with RegistryError if it cannot be read.
  */
-export async function hostsOf(
+export async function loadRegistryHosts(
   world: World,
   registry: string,
   folders: readonly string[],
   warn?: Warn,
 ): Promise<readonly RegistryHost[]> {
   for (const folder of folders)
-    for (const name of foldersOf(registry)) {
+    for (const name of candidateFolderNames(registry)) {
       const directory = `${folder}/${name}`;
       const text = await textOf(world, `${directory}/hosts.toml`);
       if (text !== undefined) return parseHosts(world, { registry, directory, text, warn });
@@ -68,7 +68,7 @@ export async function hostsOf(
 /** `localhost:5000` is also written `localhost_5000_`, because some file systems refuse colons. */
 export const folderNameOf = (registry: string): string => registry.replace(/:(\d+)$/, '_$1_');
 
-const foldersOf = (registry: string) => new Set([folderNameOf(registry), registry, '_default']);
+const candidateFolderNames = (registry: string) => new Set([folderNameOf(registry), registry, '_default']);
 
 /** Returns undefined if there is no such file. Rejects with RegistryError if it cannot be read. */
 export async function textOf(
@@ -115,10 +115,10 @@ async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]
   const hostFor = (server: string, table: Table) => parseHost(world, { ...file, path }, server, table);
   const mirrors = Object.entries(propertiesOf(top.field('host')))
     .map(([server, settings]) => {
-      const header = file.text.search(
+      const headerOffset = file.text.search(
         new RegExp(`\\[\\s*host\\.["']?${escapeRegExp(server)}["']?\\s*]`, 'i'),
       );
-      return { server, table: tableOf({ ...file, path }, propertiesOf(settings), Math.max(header, 0)) };
+      return { server, table: tableOf({ ...file, path }, propertiesOf(settings), Math.max(headerOffset, 0)) };
     })
     .filter(({ table }) => capabilitiesOf(table).some((name) => name === 'pull' || name === 'resolve'));
   const hosts = await Promise.all(
@@ -217,7 +217,7 @@ function capabilitiesOf({ field, error }: Table): readonly string[] {
   return capabilityNames.length === 0 ? knownCapabilities : capabilityNames;
 }
 
-function flagOf({ field, error }: Table, name: string): boolean {
+function readBoolean({ field, error }: Table, name: string): boolean {
   const value = field(name) ?? false;
   if (typeof value !== 'boolean') throw error(name, 'must be true or false, without quotes');
   return value;
@@ -240,7 +240,7 @@ async function parseHost(
   const url = new URL(text);
   const path = url.pathname.replace(/\/+$/, '');
   // With override_path, the URL already has the API's path.
-  url.pathname = flagOf(table, 'override_path') || path.endsWith('/v2') ? `${path}/` : `${path}/v2/`;
+  url.pathname = readBoolean(table, 'override_path') || path.endsWith('/v2') ? `${path}/` : `${path}/v2/`;
   const registryUrl = defaultHostOf(file.registry).url;
   return {
     url,
@@ -274,7 +274,7 @@ async function loadTlsSettings(
   const ca = await Promise.all(toFileNames(field('ca')).map(read));
   // `client` is one file with certificate and key, or a list of pairs [certificate, key].
   const [cert, key = cert] = toFileNames([field('client') ?? []].flat(2));
-  const skipVerify = flagOf(table, 'skip_verify');
+  const skipVerify = readBoolean(table, 'skip_verify');
   if (ca.length === 0 && cert === undefined && !skipVerify) return undefined;
   if (cert === undefined || key === undefined) return { ca, skipVerify };
   return { ca, skipVerify, cert: await read(cert), key: await read(key) };

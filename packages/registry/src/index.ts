@@ -8,7 +8,7 @@ export {
   type OpenCache,
 } from './cache/contract.js';
 export { cacheUsage, openCache } from './cache/maintenance.adapter.js';
-export { decompressed, isCompressed } from './compression.js';
+export { decompress, isCompressed } from './compression.js';
 export * from './contract.js';
 export { machineArchitecture, standardInput } from './file.adapter.js';
 export { registryFolders } from './hosts.js';

@@ -18,7 +18,7 @@ interface Entry {
  * rotated without downtime. Throws SyntaxError if a secret is not JSON.
  */
 export function credentialsFor(reference: ImageReference, secrets: readonly PullSecretData[]): Credentials[] {
-  const entries = secrets.flatMap(entriesOf);
+  const entries = secrets.flatMap(parseEntries);
   const keys = [...new Set(entries.map(keyOf))].sort().reverse();
   const sorted = keys.flatMap((key) => entries.filter((entry) => keyOf(entry) === key));
   const matching = sorted.filter((entry) => matchesImage(entry, reference));
@@ -33,7 +33,7 @@ export function credentialsFor(reference: ImageReference, secrets: readonly Pull
 
 const keyOf = ({ host, port, path }: Entry): string => `${host}${port === '' ? '' : `:${port}`}${path}`;
 
-function entriesOf(data: PullSecretData): Entry[] {
+function parseEntries(data: PullSecretData): Entry[] {
   const { '.dockerconfigjson': json, '.dockercfg': legacyJson = '{}' } = data;
   const entries = json === undefined ? JSON.parse(legacyJson) : propertiesOf(JSON.parse(json)).auths;
   return Object.entries(propertiesOf(entries)).flatMap(([key, value]) => {
@@ -68,11 +68,11 @@ function matchesImage({ host, port, path }: Entry, { registry, repository }: Ima
     port === registryPort &&
     hostPatterns.length === labels.length &&
     `/${repository}`.startsWith(path) &&
-    hostPatterns.every((pattern, index) => glob(pattern).test(labels[index] ?? ''))
+    hostPatterns.every((pattern, index) => globToRegExp(pattern).test(labels[index] ?? ''))
   );
 }
 
-const glob = (pattern: string): RegExp =>
+const globToRegExp = (pattern: string): RegExp =>
   new RegExp(
     `^${pattern
       .replace(/[^*?\w-]/g, '\\$&')

@@ -1,7 +1,7 @@
 import { basename, posix } from 'node:path';
 import type { World } from '@kubelab/world';
 import { codeOf, messageOf } from '@kubelab/world/helpers';
-import { decompressed } from './compression.js';
+import { decompress } from './compression.js';
 import {
   type Descriptor,
   type ImageIndex,
@@ -65,14 +65,14 @@ export async function loadImageFile(
 ): Promise<StoredImage[]> {
   const options = { ...baseOptions, path: file.path };
   const { store, path } = options;
-  const images = await store.during(basename(path), async () => {
+  const images = await store.trackPull(basename(path), async () => {
     try {
       const source = file.isFolder ? folderSource(store, file) : await archiveSource(store, file);
-      const docker = await source.readText('manifest.json');
+      const dockerManifest = await source.readText('manifest.json');
       const loadedImages =
-        docker === undefined
+        dockerManifest === undefined
           ? await loadOciLayout(options, source)
-          : await loadDockerSave(options, source, JSON.parse(docker));
+          : await loadDockerSave(options, source, JSON.parse(dockerManifest));
       for (const image of loadedImages) await store.put(image);
       return loadedImages;
     } catch (error) {
@@ -141,14 +141,14 @@ async function loadOciLayout(options: LoadOptions, source: Source): Promise<Stor
       sameName.length === 1 && only !== undefined
         ? only
         : requirePlatform({ manifests: sameName }, architecture);
-    await fetchBlob(options, source, top);
+    await importVerifiedBlob(options, source, top);
     const manifest = isIndex(top)
       ? await resolveManifest(options, await store.json<ImageIndex>(top.digest), (document) =>
-          fetchBlob(options, source, document).then(() => document),
+          importVerifiedBlob(options, source, document).then(() => document),
         )
       : top;
     const requiredBlobs = await blobsOf(store, name, manifest);
-    for (const blob of requiredBlobs) await fetchBlob(options, source, blob);
+    for (const blob of requiredBlobs) await importVerifiedBlob(options, source, blob);
     const createdAtMs = world.clock.nowMs();
     images.push({ name, digest: top.digest, manifest, source: 'file', createdAtMs });
   }
@@ -169,7 +169,7 @@ function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): str
   return namesOf(options, isUnnamed ? [] : [fullName])[0] ?? fullName;
 }
 
-async function fetchBlob({ path }: LoadOptions, source: Source, { digest }: Descriptor): Promise<void> {
+async function importVerifiedBlob({ path }: LoadOptions, source: Source, { digest }: Descriptor): Promise<void> {
   if (!isDigest(digest))
     throw new RegistryError('invalid', `${path}: ${JSON.stringify(digest)} is not a digest`);
   const storedBlob = await source.importBlob(`blobs/${digest.replace(':', '/')}`);
@@ -207,7 +207,7 @@ async function readText(chunks: AsyncIterable<Uint8Array>): Promise<string> {
 async function archiveSource(store: ImageStore, file: ImageFile): Promise<Source> {
   const blobs = new Map<string, Descriptor>();
   const links = new Map<string, string>();
-  const entries = readTar(decompressed(file.read('')));
+  const entries = readTar(decompress(file.read('')));
   for (let next = await entries.next(); next.done !== true; ) {
     const entry = next.value;
     if (Buffer.isBuffer(entry)) {
@@ -232,12 +232,12 @@ async function archiveSource(store: ImageStore, file: ImageFile): Promise<Source
     if (entry.path.startsWith('blobs/') || /\.json$|\.tar$|^oci-layout$/.test(entry.path))
       blobs.set(entry.path, await store.addContent(content()));
   }
-  const find = (name: string) => blobs.get(links.get(name) ?? name);
+  const findBlob = (name: string) => blobs.get(links.get(name) ?? name);
   return {
     readText: async (name) => {
-      const blob = find(name);
+      const blob = findBlob(name);
       return blob === undefined ? undefined : readText(readChunks(store.blobPath(blob.digest)));
     },
-    importBlob: async (name) => find(name),
+    importBlob: async (name) => findBlob(name),
   };
 }

@@ -80,7 +80,7 @@ export function manageImages(options: ManagerOptions): ImageManager {
 }
 
 async function withSize(store: ImageStore, image: StoredImage) {
-  if (!(await store.has(image.manifest.digest))) return { ...image, sizeBytes: 0 };
+  if (!(await store.hasBlob(image.manifest.digest))) return { ...image, sizeBytes: 0 };
   const blobs = await blobsOf(store, image.name, image.manifest);
   return { ...image, sizeBytes: blobs.reduce((sum, { size }) => sum + size, 0) };
 }

@@ -32,11 +32,11 @@ export function proxyOf(url: URL, { httpProxy, httpsProxy, noProxy }: ProxySetti
   const proxySetting = url.protocol === 'https:' ? httpsProxy : httpProxy;
   if (proxySetting === '' || isLoopback(url.hostname)) return undefined;
   const port = url.port === '' ? (url.protocol === 'https:' ? '443' : '80') : url.port;
-  const entries = noProxy
+  const noProxyEntries = noProxy
     .split(',')
     .map((entry) => entry.trim().toLowerCase())
     .filter((entry) => entry !== '');
-  if (entries.some((entry) => isExempt(url.hostname.toLowerCase(), port, entry))) return undefined;
+  if (noProxyEntries.some((entry) => isExempt(url.hostname.toLowerCase(), port, entry))) return undefined;
   const address = proxySetting.includes('://') ? proxySetting : `http://${proxySetting}`;
   if (URL.canParse(address) && /^https?:/i.test(address)) return new URL(address);
   // The error omits the variable's value, which may contain a password.

@@ -14,7 +14,7 @@ import {
   type StoredImage,
 } from './contract.js';
 import { isBrokenConnection } from './failure.js';
-import { hostsOf } from './hosts.js';
+import { loadRegistryHosts } from './hosts.js';
 import type { Http } from './http.adapter.js';
 import { requirePlatform } from './platform.js';
 import { formatReference, type ImageReference, isDigest } from './reference.js';
@@ -52,14 +52,14 @@ export function pullImage(options: PullOptions, reference: ImageReference): Prom
   const { world, store, http, signal } = options;
   return withUserFacingErrors(options, reference, async () => {
     const warnings: string[] = [];
-    const hosts = await hostsOf(world, reference.registry, options.hostsFolders, (warning) =>
+    const hosts = await loadRegistryHosts(world, reference.registry, options.hostsFolders, (warning) =>
       warnings.push(warning),
     );
     const credentials = options.credentials ?? (await sharedCredentials(world, options, reference));
     const client = new RegistryClient({ world, http, hosts, reference, credentials, signal });
     const name = formatReference(reference);
     try {
-      const image = await store.during(name, (reportBlobs) =>
+      const image = await store.trackPull(name, (reportBlobs) =>
         fetchImage(options, client, { reference, name, reportBlobs }),
       );
       for (const warning of warnings) options.warn?.(warning);
@@ -120,9 +120,9 @@ async function isCurrent(
   storedImage: StoredImage,
 ): Promise<boolean> {
   try {
-    if ((await client.digestOf(digest ?? tag)) !== (digest ?? storedImage.digest)) return false;
+    if ((await client.fetchDigest(digest ?? tag)) !== (digest ?? storedImage.digest)) return false;
     const blobs = await blobsOf(store, storedImage.name, storedImage.manifest);
-    return (await Promise.all(blobs.map((blob) => store.has(blob.digest)))).every((has) => has);
+    return (await Promise.all(blobs.map((blob) => store.hasBlob(blob.digest)))).every((has) => has);
   } catch (error) {
     // Fall back to a full pull: some registries refuse HEAD, or the image's files may have been removed.
     if (error instanceof RegistryError) return false;

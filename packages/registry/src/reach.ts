@@ -1,7 +1,7 @@
 import { messageForUser, type RegistryFolders, sharedCredentials, withUserFacingErrors } from './access.js';
 import { RegistryClient } from './client.js';
 import { RegistryError } from './contract.js';
-import { hostsOf, type RegistryHost } from './hosts.js';
+import { loadRegistryHosts, type RegistryHost } from './hosts.js';
 import type { Http } from './http.adapter.js';
 import type { PullOptions } from './pull.js';
 import type { ImageReference } from './reference.js';
@@ -28,7 +28,7 @@ export async function whyUnreachable(
 ): Promise<string | undefined> {
   const { world, hostsFolders } = options;
   const { hosts, credentials } = await withUserFacingErrors(options, reference, async () => ({
-    hosts: await hostsOf(world, reference.registry, hostsFolders),
+    hosts: await loadRegistryHosts(world, reference.registry, hostsFolders),
     credentials: options.credentials ?? (await sharedCredentials(world, options, reference)),
   }));
   const reasons: string[] = [];
@@ -75,7 +75,7 @@ async function probeHost(
   try {
     return await Promise.race([
       world.timers.sleep(responseTimeoutMs, signal).then(timeoutError, timeoutError),
-      client.digestOf(reference.digest ?? reference.tag ?? 'latest').then(() => undefined, describeFailure),
+      client.fetchDigest(reference.digest ?? reference.tag ?? 'latest').then(() => undefined, describeFailure),
     ]);
   } finally {
     controller.abort();

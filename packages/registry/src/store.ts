@@ -108,7 +108,7 @@ export class ImageStore {
     return `${this.directory}/blobs/${requireDigest(digest).replace(':', '/')}`;
   }
 
-  has(digest: string): Promise<boolean> {
+  hasBlob(digest: string): Promise<boolean> {
     return this.#world.disk.exists(this.blobPath(digest));
   }
 
@@ -125,7 +125,7 @@ export class ImageStore {
   /** Reads a manifest, an index or a configuration. Rejects with RegistryError if it is absent or damaged. */
   async json<T extends object>(digest: string): Promise<T> {
     const path = this.blobPath(digest);
-    if (!(await this.has(digest)))
+    if (!(await this.hasBlob(digest)))
       throw new RegistryError('notFound', `the image store has no blob ${digest}`);
     const bytes = await this.#world.disk.readFile(path);
     if (createHashFor(digest).update(bytes).digest('hex') !== digest.split(':')[1])
@@ -144,12 +144,12 @@ export class ImageStore {
   }
 
   async #addIfMissing(descriptor: Descriptor, add: () => Promise<void>, signal?: AbortSignal): Promise<void> {
-    while (!(await this.has(descriptor.digest))) {
+    while (!(await this.hasBlob(descriptor.digest))) {
       signal?.throwIfAborted();
       const lock = await this.#tryLock(descriptor.digest.split(':')[1]?.slice(0, 2) ?? '');
       if (lock === undefined) continue;
       try {
-        if (!(await this.has(descriptor.digest))) await add();
+        if (!(await this.hasBlob(descriptor.digest))) await add();
       } finally {
         await lock.release();
       }
@@ -246,13 +246,13 @@ export class ImageStore {
    * Runs a pull or a load, and lists it as in progress meanwhile. The work calls `blobs` once it knows which
    * blobs it needs. Blobs are not collected while it runs.
    */
-  async during<T>(
+  async trackPull<T>(
     name: string,
     work: (blobs: (requiredBlobs: readonly Descriptor[]) => void) => Promise<T>,
   ): Promise<T> {
     const id = this.#world.random.id(12);
     try {
-      return await this.exclusively(pullLockName(id), () => this.#withProgressRecord({ name, id }, work));
+      return await this.withLock(pullLockName(id), () => this.#withProgressRecord({ name, id }, work));
     } finally {
       await this.#world.disk.remove(`${this.directory}/locks/${pullLockName(id)}`);
     }
@@ -275,7 +275,7 @@ export class ImageStore {
     let lastWrite: Promise<unknown> = writeProgress();
     await lastWrite;
     // Waits for any garbage collection that started before this pull's record was written.
-    await this.exclusively('collect', () => Promise.resolve());
+    await this.withLock('collect', () => Promise.resolve());
     const timer = timers.setInterval(() => {
       lastWrite = lastWrite.then(writeProgress).catch(() => undefined); // Progress is for information only.
     }, progressMs);
@@ -323,7 +323,7 @@ export class ImageStore {
   /** Returns how many bytes of these blobs are on disk, including partial downloads. */
   async #progress(requiredBlobs: readonly Descriptor[]): Promise<Pick<PullProgress, 'doneBytes' | 'totalBytes'>> {
     const sizes = await Promise.all(
-      requiredBlobs.map(async ({ digest, size }) => ((await this.has(digest)) ? size : this.#partialBytes(digest))),
+      requiredBlobs.map(async ({ digest, size }) => ((await this.hasBlob(digest)) ? size : this.#partialBytes(digest))),
     );
     const sum = (numbers: readonly number[]) => numbers.reduce((total, size) => total + size, 0);
     return { doneBytes: sum(sizes), totalBytes: sum(requiredBlobs.map(({ size }) => size)) };
@@ -343,7 +343,7 @@ export class ImageStore {
   async collectGarbage(): Promise<void> {
     const { disk } = this.#world;
     if (!(await disk.exists(this.directory))) return;
-    await this.exclusively('collect', async () => {
+    await this.withLock('collect', async () => {
       if ((await this.pulls()).length > 0) return;
       const needed = new Set<string>();
       for (const image of await this.list())
@@ -429,7 +429,7 @@ export class ImageStore {
   }
 
   /** Runs `work` under a lock that all processes of the store share. `name` has letters, digits and `-`. */
-  async exclusively<T>(name: string, work: () => Promise<T>): Promise<T> {
+  async withLock<T>(name: string, work: () => Promise<T>): Promise<T> {
     const lock = await this.#waitForLock(name);
     try {
       return await work();

@@ -75,7 +75,7 @@ export async function* readTar(
 ): AsyncGenerator<TarEntry | Buffer> {
   const source = new ByteReader(chunks);
   try {
-    yield* entriesOf(source, sparse);
+    yield* readEntries(source, sparse);
     // Read the rest too, because the layer's digest covers it.
     if ((await source.discard(trailerBytesMax + 1)) > trailerBytesMax)
       throw new TarError(`more than ${trailerBytesMax} bytes follow the end of the archive`);
@@ -84,7 +84,7 @@ export async function* readTar(
   }
 }
 
-async function* entriesOf(source: ByteReader, sparse: boolean): AsyncGenerator<TarEntry | Buffer> {
+async function* readEntries(source: ByteReader, sparse: boolean): AsyncGenerator<TarEntry | Buffer> {
   let extensions = new Extensions(sparse);
   let globalBytes = 0;
   for (;;) {
@@ -194,8 +194,8 @@ class Extensions {
       if (space < 0 || !Number.isSafeInteger(length) || length <= space - at || at + length > content.length)
         throw new TarError('a pax header that cannot be read');
       const record = content.toString('latin1', space + 1, at + length - 1);
-      const equals = record.indexOf('=');
-      const [key, value] = [record.slice(0, equals), record.slice(equals + 1)];
+      const equalsIndex = record.indexOf('=');
+      const [key, value] = [record.slice(0, equalsIndex), record.slice(equalsIndex + 1)];
       if (key.startsWith('GNU.sparse.') && !this.#sparseKeys.includes(key))
         throw new TarError('sparse files are not supported');
       if (key === 'GNU.sparse.map') this.sparseMap = value;

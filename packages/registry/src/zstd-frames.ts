@@ -43,13 +43,13 @@ async function* readFrame(source: ByteReader): AsyncGenerator<Buffer> {
   const descriptor = (await source.peek(magicBytes + 1))[magicBytes] ?? 0;
   let frameHeader = await readExactly(source, frameHeaderBytes(descriptor));
   for (let isLast = false; !isLast; frameHeader = Buffer.alloc(0)) {
-    const header = await readExactly(source, blockHeaderBytes);
-    const fields = header.readUIntLE(0, blockHeaderBytes);
+    const blockHeader = await readExactly(source, blockHeaderBytes);
+    const fields = blockHeader.readUIntLE(0, blockHeaderBytes);
     isLast = (fields & 1) === 1;
     const contentBytes = ((fields >> 1) & 3) === runLengthBlock ? 1 : fields >> 3;
     const hasChecksum = isLast && (descriptor & 0x04) !== 0;
     const blockBody = await readExactly(source, contentBytes + (hasChecksum ? checksumBytes : 0));
-    yield Buffer.concat([frameHeader, header, blockBody]);
+    yield Buffer.concat([frameHeader, blockHeader, blockBody]);
   }
 }
 
@@ -60,9 +60,9 @@ async function* readFrame(source: ByteReader): AsyncGenerator<Buffer> {
 function frameHeaderBytes(descriptor: number): number {
   const isSingleSegment = (descriptor & 0x20) !== 0;
   const window = isSingleSegment ? 0 : 1;
-  const dictionaryId = [0, 1, 2, 4][descriptor & 3] ?? 0;
+  const dictionaryIdBytes = [0, 1, 2, 4][descriptor & 3] ?? 0;
   const contentSizeBytes = [isSingleSegment ? 1 : 0, 2, 4, 8][descriptor >> 6] ?? 0;
-  return magicBytes + 1 + window + dictionaryId + contentSizeBytes;
+  return magicBytes + 1 + window + dictionaryIdBytes + contentSizeBytes;
 }
 
 async function readExactly(source: ByteReader, bytes: number): Promise<Buffer> {

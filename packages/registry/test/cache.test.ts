@@ -35,29 +35,29 @@ async function setUpCache(t: Test) {
   };
   const layer = randomBytes(1_000);
   registry.addImage('app', 'latest', [layer]);
-  const downloads = () => registry.countRequests(new RegExp(`GET .*${digestOf(layer)}`));
-  return { folder, directory, root: join(directory, 'layers-1'), registry, layer, open: openTestCache, run: pullIntoNewStore, downloads };
+  const layerDownloadCount = () => registry.countRequests(new RegExp(`GET .*${digestOf(layer)}`));
+  return { folder, directory, root: join(directory, 'layers-1'), registry, layer, open: openTestCache, run: pullIntoNewStore, downloads: layerDownloadCount };
 }
 
 t.test('a later pull reuses cached layers, but notices a moved tag or revoked credentials', async (t) => {
-  const { registry, layer, run: pullIntoNewStore, downloads } = await setUpCache(t);
+  const { registry, layer, run: pullIntoNewStore, downloads: layerDownloadCount } = await setUpCache(t);
   await pullIntoNewStore();
   const { digest } = registry.addImage('app', 'latest', [layer, randomBytes(10)]);
   const { image, store, warning } = await pullIntoNewStore();
-  t.strictSame([image.digest, downloads(), warning], [digest, 1, undefined]);
+  t.strictSame([image.digest, layerDownloadCount(), warning], [digest, 1, undefined]);
   t.ok(readFileSync(store.blobPath(digestOf(layer))).equals(layer));
   registry.instead = (_, response) => response.writeHead(403).end() !== undefined;
   await t.rejects(pullIntoNewStore(), { code: 'denied' });
 });
 
 t.test('a damaged blob is reported and replaced', async (t) => {
-  const { root, layer, run: pullIntoNewStore, downloads } = await setUpCache(t);
+  const { root, layer, run: pullIntoNewStore, downloads: layerDownloadCount } = await setUpCache(t);
   await pullIntoNewStore();
   writeFileSync(`${root}/downloaded/${digestOf(layer).slice(7)}/blob`, randomBytes(layer.length));
   const { store, warning } = await pullIntoNewStore();
   t.match(warning, /discarded: blob .* is damaged/);
   t.ok(readFileSync(store.blobPath(digestOf(layer))).equals(layer));
-  t.strictSame([(await pullIntoNewStore()).warning, downloads()], [undefined, 2]);
+  t.strictSame([(await pullIntoNewStore()).warning, layerDownloadCount()], [undefined, 2]);
 });
 
 t.test('concurrent runs share entries, and emptying the cache does not affect their stores', async (t) => {
@@ -70,7 +70,7 @@ t.test('concurrent runs share entries, and emptying the cache does not affect th
   t.strictSame([readdirSync(`${root}/downloaded`), readdirSync(`${root}/runs`)], [[], []]);
   t.ok(existsSync(`${directory}/notes`), 'other files stay');
   for (const { store, warning } of runs)
-    t.strictSame([await store.has(digestOf(layer)), warning], [true, undefined]);
+    t.strictSame([await store.hasBlob(digestOf(layer)), warning], [true, undefined]);
 });
 
 t.test('the least recently used entries are evicted, and a failed save is a warning', async (t) => {

@@ -94,9 +94,9 @@ t.test('`docker save` archives load in the old format (symlinks) and the new one
   write('old/manifest.json', [{ Config: 'config.json', RepoTags: null, Layers }]);
   await t.rejects(load('old'), /without a name; give it one with --name/);
   t.match(await load('old', 'mine'), [{ name: 'docker.io/library/mine:latest' }]);
-  const hex = (data: Buffer) => createHash('sha256').update(data).digest('hex');
-  for (const data of [small, config]) write(`new/blobs/sha256/${hex(data)}`, data);
-  const [Config, layer] = [`blobs/sha256/${hex(config)}`, `blobs/sha256/${hex(small)}`];
+  const sha256Hex = (data: Buffer) => createHash('sha256').update(data).digest('hex');
+  for (const data of [small, config]) write(`new/blobs/sha256/${sha256Hex(data)}`, data);
+  const [Config, layer] = [`blobs/sha256/${sha256Hex(config)}`, `blobs/sha256/${sha256Hex(small)}`];
   write('new/manifest.json', [{ Config, RepoTags: ['new:1'], Layers: [layer] }]);
   pack('new', 'new.tar');
   t.match(await load('new.tar'), [{ name: 'docker.io/library/new:1' }]);

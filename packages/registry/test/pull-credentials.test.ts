@@ -63,9 +63,9 @@ t.test('a refused anonymous token is not reported as a wrong password', async (t
 });
 
 t.test('the required scope of a token depends on the path of the mirror', async (t) => {
-  const { registry, pull, hosts, host } = await setUp(t);
+  const { registry, pull, writeHostsToml, host } = await setUp(t);
   registry.addImage('hub/library/nginx', 'latest', [randomBytes(10)]);
-  hosts('docker.io', `server = "http://${host}/v2/hub"\noverride_path = true\n`);
+  writeHostsToml('docker.io', `server = "http://${host}/v2/hub"\noverride_path = true\n`);
   const scope = 'repository:hub/library/nginx:pull';
   registry.instead = ({ url = '', headers }, response) => {
     if (url.startsWith('/token')) {
@@ -103,10 +103,10 @@ t.test('after a redirect, no credentials are sent', async (t) => {
 });
 
 t.test('a registry that is the target of a redirect gets its own token, and no password', async (t) => {
-  const { registry: front, pull, host } = await setUp(t);
+  const { registry: sourceRegistry, pull, host } = await setUp(t);
   const { registry: targetRegistry } = await setUp(t);
   targetRegistry.addImage('moved/app', 'latest', [randomBytes(10)]);
-  front.instead = ({ url = '', headers }, response) => {
+  sourceRegistry.instead = ({ url = '', headers }, response) => {
     if (headers.authorization?.startsWith('Basic '))
       response.writeHead(307, { location: `http://${targetRegistry.host}${url.replace('/app/', '/moved/app/')}` });
     else response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' });

@@ -20,7 +20,7 @@ const authority = await createAuthority('company', validity);
 const subject = { commonName: 'proxy', organizations: [], hosts: ['registry-1.docker.io', 'mirror.example'] };
 const { certPem: cert, keyPem: key } = await issueCertificate(authority, subject, validity);
 
-const failureOf = (pull: Promise<unknown>) => pull.then(() => 'no failure', messageOf);
+const errorMessageOf = (pull: Promise<unknown>) => pull.then(() => 'no failure', messageOf);
 
 /**
  * Resolves every name to this machine, over both IPv4 and IPv6. `afterLookup` runs while the first connection
@@ -75,9 +75,9 @@ const certificateCases = [
 ];
 for (const { title, folders, before = '' } of certificateCases)
   t.test(`the advice for a company's certificate works for ${title}`, async (t) => {
-    const { pull, hosts, proxies, directory } = await setUpBehindProxy(t);
-    if (before !== '') hosts('docker.io', before);
-    const message = await failureOf(pull('nginx', { proxies, ...folders }));
+    const { pull, writeHostsToml, proxies, directory } = await setUpBehindProxy(t);
+    if (before !== '') writeHostsToml('docker.io', before);
+    const message = await errorMessageOf(pull('nginx', { proxies, ...folders }));
     const [, caPath = '', section = '', hostsTomlPath = '', advisedLine] =
       /certificate to (\S+), and write (?:at the top of|below (\S+) in) (\S+): (ca = ".*")/.exec(message) ??
       [];
@@ -101,25 +101,25 @@ t.test("an HTTPS proxy's IP address is not sent as the TLS server name", async (
   t.teardown(() => proxy.close());
   resolveLocally(t);
   const proxies = proxySettings({ HTTPS_PROXY: `https://127.0.0.1:${listeningPort(proxy)}` });
-  t.match(await failureOf(pull('mirror.example/app', { proxies })), /certificate/);
+  t.match(await errorMessageOf(pull('mirror.example/app', { proxies })), /certificate/);
   t.strictSame(serverNames, []);
 });
 
 t.test('the advice for a registry without TLS works, and leaves _default alone', async (t) => {
-  const { registry, pull, hosts, host, directory } = await setUp(t);
+  const { registry, pull, writeHostsToml, host, directory } = await setUp(t);
   registry.addImage('app', 'latest', [randomBytes(10)]);
-  hosts('_default', '');
-  const [, hostsTomlPath = '', advisedLine = ''] = /top of (\S+): (.*)/.exec(await failureOf(pull(`${host}/app`))) ?? [];
+  writeHostsToml('_default', '');
+  const [, hostsTomlPath = '', advisedLine = ''] = /top of (\S+): (.*)/.exec(await errorMessageOf(pull(`${host}/app`))) ?? [];
   t.not(dirname(hostsTomlPath), join(directory, 'certs.d/_default'));
   writeTextFile(hostsTomlPath, advisedLine);
   await t.resolves(pull(`${host}/app`));
 });
 
 t.test('the error for an unusable proxy omits its password, and its NO_PROXY advice works', async (t) => {
-  const { registry, pull, hosts, host } = await setUp(t);
+  const { registry, pull, writeHostsToml, host } = await setUp(t);
   resolveLocally(t);
   registry.addImage('app', 'latest', [randomBytes(10)]);
-  hosts('plain.example', `server = "http://${host.replace('127.0.0.1', 'plain.example')}"`);
+  writeHostsToml('plain.example', `server = "http://${host.replace('127.0.0.1', 'plain.example')}"`);
   const proxies = {
     'http://me:secret@127.0.0.1:1': /the proxy http:\/\/127.0.0.1:1 of HTTPS?_PROXY failed .*ECONNREFUSED/,
     'socks5://me:secret@127.0.0.1:1': /HTTPS?_PROXY names a SOCKS proxy/,
@@ -130,7 +130,7 @@ t.test('the error for an unusable proxy omits its password, and its NO_PROXY adv
       proxies: proxySettings({ HTTP_PROXY: proxy, HTTPS_PROXY: proxy, NO_PROXY }),
     });
     await t.rejects(pull('secure.example/app', withProxy()), expected);
-    const message = await failureOf(pull('plain.example/app', withProxy()));
+    const message = await errorMessageOf(pull('plain.example/app', withProxy()));
     t.match(message, expected);
     t.notMatch(message, 'secret');
     await t.resolves(pull('plain.example/app', withProxy(/add (\S+) to NO_PROXY/.exec(message)?.[1])));
@@ -138,21 +138,21 @@ t.test('the error for an unusable proxy omits its password, and its NO_PROXY adv
 });
 
 t.test('the advice works for a loopback proxy in a node and for a missing proxy password', async (t) => {
-  const { pull, hosts, port } = await setUpBehindProxy(t, 'USER:PASSWORD');
-  hosts('docker.io', 'skip_verify = true');
+  const { pull, writeHostsToml, port } = await setUpBehindProxy(t, 'USER:PASSWORD');
+  writeHostsToml('docker.io', 'skip_verify = true');
   const pullInNode = (HTTPS_PROXY = '') =>
     pull('nginx', { shownFolder: './certs.d', proxies: proxySettings({ HTTPS_PROXY }) });
   const getAdvisedProxy = async (proxy?: string) =>
-    /HTTPS_PROXY=(\S+\d)/.exec(await failureOf(pullInNode(proxy)))?.[1];
+    /HTTPS_PROXY=(\S+\d)/.exec(await errorMessageOf(pullInNode(proxy)))?.[1];
   const hostProxy = await getAdvisedProxy(`http://127.0.0.2:${port}`);
   t.equal(hostProxy, `http://host.docker.internal:${port}`);
   await t.resolves(pullInNode(await getAdvisedProxy(hostProxy)));
 });
 
 t.test('a slow IPv4 connection attempt is not abandoned for an unreachable IPv6 address', async (t) => {
-  const { registry, pull, hosts, host } = await setUp(t);
+  const { registry, pull, writeHostsToml, host } = await setUp(t);
   registry.addImage('app', 'latest', []);
-  hosts('slow.example', `server = "http://${host.replace('127.0.0.1', 'slow.example')}"`);
+  writeHostsToml('slow.example', `server = "http://${host.replace('127.0.0.1', 'slow.example')}"`);
   // While the thread is blocked, the attempt's timer runs out before Node.js sees the connection.
   resolveLocally(t, () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400));
   await t.resolves(pull('slow.example/app'));

@@ -43,9 +43,9 @@ export async function setUp(t: Test, tls?: { readonly cert: string; readonly key
       http.close();
     }
   };
-  const hosts = (host: string, text: string | Uint8Array) => {
+  const writeHostsToml = (host: string, text: string | Uint8Array) => {
     mkdirSync(join(certsFolder, host), { recursive: true });
     writeFileSync(join(certsFolder, host, 'hosts.toml'), text);
   };
-  return { directory, registry, store, pull, hosts, host: registry.host };
+  return { directory, registry, store, pull, writeHostsToml, host: registry.host };
 }

@@ -103,18 +103,18 @@ t.test('an image whose files were deleted is pulled again', async (t) => {
   const { manifest } = await pull(`${host}/app`);
   rmSync(store.blobPath(manifest.digest));
   await pull(`${host}/app`);
-  t.equal(await store.has(manifest.digest), true);
+  t.equal(await store.hasBlob(manifest.digest), true);
 });
 
 t.test('a process with a skewed clock recognizes running and finished pulls', async (t) => {
   const { store, directory } = await setUp(t);
   const clock = { ...world.clock, nowMs: () => world.clock.nowMs() + 3_600_000 };
   const skewedStore = new ImageStore({ ...world, clock }, store.directory);
-  await store.during('slow', async () => {
+  await store.trackPull('slow', async () => {
     const { digest } = await store.addContent([Buffer.from('a layer')]);
     t.match(await skewedStore.pulls(), [{ name: 'slow' }]);
     await skewedStore.collectGarbage();
-    t.ok(await store.has(digest));
+    t.ok(await store.hasBlob(digest));
   });
   const killed = { format: 1, name: 'killed', updatedAtMs: clock.nowMs() };
   writeFileSync(join(directory, 'images/pulls/killed.json'), JSON.stringify(killed));
@@ -137,7 +137,7 @@ t.test('files that are empty after a power cut do not stop the clean-up', async 
   t.strictSame(readdirSync(join(directory, 'images/pulls')), []);
   t.strictSame(readdirSync(join(directory, 'images/blobs/sha256')), []);
   await pull(`${host}/app`);
-  t.equal(await store.has(manifest.digest), true);
+  t.equal(await store.hasBlob(manifest.digest), true);
 });
 
 t.test('the image for this platform is selected; build attestations are ignored', async (t) => {
@@ -213,35 +213,35 @@ t.test('the client waits for Retry-After, and errors explain rate limits', async
 });
 
 t.test('hosts.toml: mirrors are tried first, and get the name of the registry', async (t) => {
-  const { registry, pull, hosts, host } = await setUp(t);
+  const { registry, pull, writeHostsToml, host } = await setUp(t);
   registry.addImage('library/nginx', 'latest', [randomBytes(10)]);
-  const empty = await MockRegistry.start();
-  t.teardown(() => empty.close());
-  hosts(
+  const emptyMirror = await MockRegistry.start();
+  t.teardown(() => emptyMirror.close());
+  writeHostsToml(
     'docker.io',
-    `server = "http://${host}"\n[host."http://${empty.host}"]\n  capabilities = ["pull", "resolve"]\n`,
+    `server = "http://${host}"\n[host."http://${emptyMirror.host}"]\n  capabilities = ["pull", "resolve"]\n`,
   );
   t.match(await pull('nginx'), { name: 'docker.io/library/nginx:latest' });
-  t.match(empty.requests[0], 'GET /v2/library/nginx/manifests/latest?ns=docker.io');
-  await t.rejects(pull('nginx:2'), new RegExp(`nginx:2: not found \\(mirrors: ${empty.host}: `));
-  hosts('_default', `server = "http://${host}/v2/other"\noverride_path = true\n`);
+  t.match(emptyMirror.requests[0], 'GET /v2/library/nginx/manifests/latest?ns=docker.io');
+  await t.rejects(pull('nginx:2'), new RegExp(`nginx:2: not found \\(mirrors: ${emptyMirror.host}: `));
+  writeHostsToml('_default', `server = "http://${host}/v2/other"\noverride_path = true\n`);
   await t.rejects(pull('registry.example/x'), { code: 'notFound' });
   t.match(registry.requests.at(-1), '/v2/other/x/manifests/latest?ns=registry.example');
-  hosts('bad.example', 'server = \n');
+  writeHostsToml('bad.example', 'server = \n');
   await t.rejects(pull('bad.example/x'), /certs\.d\/bad\.example\/hosts\.toml, line 1/);
-  hosts(
+  writeHostsToml(
     'bad.example',
-    `[host."http://${host}"]\ncapabilities = ["pull"]\n[host."http://${empty.host}"]\ncapabilities = ["pul"]\n`,
+    `[host."http://${host}"]\ncapabilities = ["pull"]\n[host."http://${emptyMirror.host}"]\ncapabilities = ["pul"]\n`,
   );
   await t.rejects(pull('bad.example/x'), /hosts\.toml, line 4: capabilities are pull, .*not 'pul'/);
-  hosts('bad.example', `server = "http://${host}"\nskip_verify = "true"\n`);
+  writeHostsToml('bad.example', `server = "http://${host}"\nskip_verify = "true"\n`);
   await t.rejects(pull('bad.example/x'), /hosts\.toml, line 2: skip_verify must be true or false/);
-  hosts('bad.example', `server = "http://${host}"\n[hosts."http://${host}"]\n`);
+  writeHostsToml('bad.example', `server = "http://${host}"\n[hosts."http://${host}"]\n`);
   await t.rejects(pull('bad.example/x'), /line 2: hosts has no effect: the key is called host/);
   await t.resolves(pull('bad.example/library/nginx'), 'a misspelled key does not make the pull fail');
   for (const [index, capabilities] of ['"Pull", "Resolve"', ''].entries()) {
-    const text = `\uFEFFserver = "http://${empty.host}"\r\n[host."http://${host}"]\r\ncapabilities = [${capabilities}]`;
-    hosts(`windows-${index}.example`, Buffer.from(text, 'utf16le'));
+    const text = `\uFEFFserver = "http://${emptyMirror.host}"\r\n[host."http://${host}"]\r\ncapabilities = [${capabilities}]`;
+    writeHostsToml(`windows-${index}.example`, Buffer.from(text, 'utf16le'));
     t.ok(
       await pull(`windows-${index}.example/library/nginx`),
       `UTF-16, and the capabilities [${capabilities}]`,
@@ -250,7 +250,7 @@ t.test('hosts.toml: mirrors are tried first, and get the name of the registry', 
 });
 
 t.test('a mirror that is not a web server is tried once for each pull, and named in errors', async (t) => {
-  const { registry, pull, hosts, host } = await setUp(t);
+  const { registry, pull, writeHostsToml, host } = await setUp(t);
   registry.addImage('library/nginx', 'latest', [randomBytes(10), randomBytes(10)]);
   let connectionCount = 0;
   const mirror = createNetServer((socket) => {
@@ -260,7 +260,7 @@ t.test('a mirror that is not a web server is tried once for each pull, and named
   await new Promise<void>((done) => void mirror.listen(0, '127.0.0.1', done));
   t.teardown(() => mirror.close());
   const { port } = mirror.address() as AddressInfo;
-  hosts('docker.io', `server = "http://${host}"\n[host."http://127.0.0.1:${port}"]\n`);
+  writeHostsToml('docker.io', `server = "http://${host}"\n[host."http://127.0.0.1:${port}"]\n`);
   await pull('nginx');
   t.equal(connectionCount, 1);
   await t.rejects(pull('nginx:2'), new RegExp(`not found \\(mirrors: 127.0.0.1:${port}: `));
@@ -272,11 +272,11 @@ t.test('hosts.toml can add a private CA, and a server without TLS gets a clear e
   const authority = await createAuthority('authority', options);
   const subject = { commonName: 'registry', organizations: [], hosts: ['127.0.0.1'] };
   const { certPem: cert, keyPem: key } = await issueCertificate(authority, subject, options);
-  const { registry, pull, hosts, host, directory } = await setUp(t, { cert, key });
+  const { registry, pull, writeHostsToml, host, directory } = await setUp(t, { cert, key });
   registry.addImage('app', 'latest', [randomBytes(10)]);
   await t.rejects(pull(`${host}/app`), /certificate is not trusted .*hosts\.toml: ca = /);
   writeFileSync(join(directory, 'ca.crt'), authority.certPem);
-  hosts(host, `ca = "${directory}/ca.crt"`);
+  writeHostsToml(host, `ca = "${directory}/ca.crt"`);
   await pull(`${host}/app`);
   const storage = await MockRegistry.start({ cert, key });
   t.teardown(() => storage.close());
@@ -292,7 +292,7 @@ t.test('hosts.toml can add a private CA, and a server without TLS gets a clear e
   t.strictSame(storage.requests, ['GET /signed'], 'the CA is trusted for the redirect target too');
   const plain = await MockRegistry.start();
   t.teardown(() => plain.close());
-  hosts(plain.host, `server = "https://${plain.host}"`);
+  writeHostsToml(plain.host, `server = "https://${plain.host}"`);
   await t.rejects(pull(`${plain.host}/app`), /HTTP response to HTTPS client; .*server = "http:/);
 });
 
@@ -310,7 +310,7 @@ t.test('a server that accepts connections but never responds does not block a pu
 });
 
 t.test('all connections go through the egress socket', async (t) => {
-  const { registry, pull, hosts, directory } = await setUp(t);
+  const { registry, pull, writeHostsToml, directory } = await setUp(t);
   registry.addImage('app', 'latest', [layer()]);
   const connectTargets: (string | undefined)[] = [];
   const gateway = createServer().on('connect', ({ url }, socket) => {
@@ -326,7 +326,7 @@ t.test('all connections go through the egress socket', async (t) => {
   const egressSocket = join(directory, 'egress');
   await new Promise<void>((done) => void gateway.listen(egressSocket, done));
   t.teardown(() => gateway.close());
-  hosts('elsewhere.example', 'server = "http://elsewhere.example"');
+  writeHostsToml('elsewhere.example', 'server = "http://elsewhere.example"');
   await pull('elsewhere.example/app', { egressSocket });
   t.strictSame([...new Set(connectTargets)], ['elsewhere.example:80']);
   gateway.removeAllListeners('connect');
@@ -338,7 +338,7 @@ t.test('all connections go through the egress socket', async (t) => {
 });
 
 t.test('config.json has credentials for all pulls; errors show the path as the user sees it', async (t) => {
-  const { directory, registry, pull, hosts, host } = await setUp(t);
+  const { directory, registry, pull, writeHostsToml, host } = await setUp(t);
   registry.addImage('app', 'latest', [randomBytes(100)]);
   const auth = Buffer.from('me:secret').toString('base64');
   registry.instead = ({ headers }, response) => {
@@ -348,11 +348,11 @@ t.test('config.json has credentials for all pulls; errors show the path as the u
   };
   const pullInNode = (name: string) => pull(name, { shownFolder: './.kubelab/certs.d' });
   await t.rejects(pullInNode(`${host}/app`), { message: 'belong in ./.kubelab/certs.d/config.json' });
-  hosts(host, 'server =');
+  writeHostsToml(host, 'server =');
   await t.rejects(pullInNode(`${host}/app`), {
     message: /^\.\/\.kubelab\/certs\.d\/.*hosts\.toml, line 1/,
   });
-  hosts(host, `server = "http://${host}"`);
+  writeHostsToml(host, `server = "http://${host}"`);
   writeFileSync(join(directory, 'certs.d/config.json'), `{"auths": ${auth}`);
   await t.rejects(pullInNode(`${host}/app`), {
     message: /^\.\/\.kubelab\S+config\.json is not valid JSON$/,

@@ -4,7 +4,7 @@
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { parseChallenges } from '../src/authorization.js';
-import { credentialsFor, decompressed, parseReference } from '../src/index.js';
+import { credentialsFor, decompress, parseReference } from '../src/index.js';
 import { proxyOf, proxySettings } from '../src/proxy.js';
 
 const secret = (auths: object) => ({
@@ -15,10 +15,10 @@ const usersFor = (image: string, ...secrets: Record<string, string>[]) =>
   credentialsFor(parseReference(image), secrets).map(({ username }) => username);
 
 t.test('imagePullSecrets match images as in Kubernetes', async (t) => {
-  const hub = secret({ 'https://index.docker.io/v1/': authEntry('hub') });
-  t.strictSame(credentialsFor(parseReference('nginx'), [hub]), [{ username: 'hub', password: 'a:b' }]);
-  t.strictSame(usersFor('docker.io/team/x', hub), ['hub']);
-  t.strictSame(usersFor('ghcr.io/team/x', hub), []);
+  const hubSecret = secret({ 'https://index.docker.io/v1/': authEntry('hub') });
+  t.strictSame(credentialsFor(parseReference('nginx'), [hubSecret]), [{ username: 'hub', password: 'a:b' }]);
+  t.strictSame(usersFor('docker.io/team/x', hubSecret), ['hub']);
+  t.strictSame(usersFor('ghcr.io/team/x', hubSecret), []);
   const pathSecret = secret({ 'r.io': authEntry('all'), 'r.io/team': authEntry('team'), 'r.io/other': authEntry('other') });
   t.strictSame(usersFor('r.io/teams/x', pathSecret), ['team', 'all'], 'a path matches as a string prefix');
   const wild = secret({ '*.example.com': authEntry('wild'), 'https://r.example.com:5000': authEntry('port') });
@@ -94,7 +94,7 @@ t.test('layers may be plain, gzip or zstd, whatever their media type', async (t)
       for (let at = 0; at < data.length; at += 3) yield data.subarray(at, at + 3);
     }
     const parts: Buffer[] = [];
-    for await (const part of decompressed(pieces())) parts.push(Buffer.from(part));
+    for await (const part of decompress(pieces())) parts.push(Buffer.from(part));
     return Buffer.concat(parts).toString();
   };
   t.equal(await unpack(gzipSync(text)), text);
@@ -107,8 +107,8 @@ t.test('layers may be plain, gzip or zstd, whatever their media type', async (t)
   // frame.
   const skippable = Buffer.from('5a2a4d1803000000616263', 'hex');
   const short = Buffer.from('28b52ffd20052b000021', 'hex');
-  const empty = Buffer.from('28b52ffd2000010000', 'hex');
-  const frames = Buffer.concat([skippable, zstd, short, skippable, empty, zstd, skippable]);
+  const emptyFrame = Buffer.from('28b52ffd2000010000', 'hex');
+  const frames = Buffer.concat([skippable, zstd, short, skippable, emptyFrame, zstd, skippable]);
   t.equal(await unpack(frames), `${text}!!!!!${text}`, 'several frames, as in zstd:chunked');
   await t.rejects(unpack(Buffer.concat([zstd, Buffer.from('text')])), /other data follows/);
 });

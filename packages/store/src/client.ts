@@ -84,9 +84,9 @@ class StoreClient implements Store {
         to: `${address.host}:${address.port}`,
         describe: describeStoreMessage,
         reveal: revealStoreMessage,
-        lost: (server, how) => {
-          this.#failoverSteps.lost(server, how);
-          if (how !== 'silent') options.memberLost?.();
+        lost: (server, lossReason) => {
+          this.#failoverSteps.lost(server, lossReason);
+          if (lossReason !== 'silent') options.memberLost?.();
         },
       }),
     );
@@ -115,7 +115,7 @@ class StoreClient implements Store {
           (await this.#members.reach({
             untilMs: Number.POSITIVE_INFINITY,
             forWatch: true,
-            gone: () => watch.closed,
+            isAborted: () => watch.closed,
           }));
         return member.client.openStream('store.watch', resumed, { deadlineMs: Number.POSITIVE_INFINITY });
       },
@@ -203,13 +203,13 @@ class StoreClient implements Store {
   async #callWithRetries(method: string, message: Message, options: ResolvedCallOptions): Promise<Message> {
     const { clock, timers, random } = this.#context.world;
     const untilMs = clock.monotonicMs() + options.deadlineMs;
-    const gone = () => options.signal?.aborted === true;
+    const isAborted = () => options.signal?.aborted === true;
     let delayMs = retryDelayMinMs;
     let failingSinceMs: number | undefined;
     let tryMs = firstAttemptTimeoutMs;
     for (;;) {
       const member =
-        this.#members.pickForRequest(clock.monotonicMs()) ?? (await this.#members.reach({ untilMs, gone }));
+        this.#members.pickForRequest(clock.monotonicMs()) ?? (await this.#members.reach({ untilMs, isAborted }));
       try {
         const response = await this.#sendRequest(member, method, message, { untilMs, tryMs, ...options });
         if (method !== 'store.status') this.#members.recordResponse(member, response.head);
@@ -220,7 +220,7 @@ class StoreClient implements Store {
         const failure = fromWireError(error);
         // Gives up on errors that even a read would not retry. Any other error is recorded as a member
         // failure, even for a write that cannot be retried.
-        if (gone() || this.#closed || !mayRetry(failure, false)) throw failure;
+        if (isAborted() || this.#closed || !mayRetry(failure, false)) throw failure;
         const nowMs = clock.monotonicMs();
         failingSinceMs ??= nowMs;
         this.#members.recordFailure(member, error, nowMs - failingSinceMs);

@@ -43,9 +43,9 @@ function firstWatchedKey(reader: ByteReader): string {
   reader.uint();
   reader.uint();
   reader.u8();
-  const events = reader.uint();
-  if (events === 0) return '';
+  const eventCount = reader.uint();
+  if (eventCount === 0) return '';
   reader.u8();
   const key = reader.text();
-  return events === 1 ? key : `${key} and ${events - 1} more`;
+  return eventCount === 1 ? key : `${key} and ${eventCount - 1} more`;
 }

@@ -120,14 +120,14 @@ export class Members {
   readonly #dial: (address: Address) => WireClient;
   readonly #stopFollowing: () => void;
   #members: readonly Member[];
-  #home: number;
+  #homeIndex: number;
   /** The leader's name, as another member reported it. */
   #leader: string | undefined;
   /**
    * Whether the member that named the leader forwards requests to it. If so, the home member is used until
    * the leader is connected.
    */
-  #forwarded = false;
+  #isForwarding = false;
   /** A leader that could not be reached. It is not followed again before `untilMs`. */
   #unreachable: { readonly leader: string; readonly untilMs: number } | undefined;
   #closed = false;
@@ -142,8 +142,8 @@ export class Members {
       throw storeError('invalidArgument', { detail: 'no members of the store are configured' });
     this.#world = world;
     this.#members = addresses.map((address) => new Member(address, dial));
-    this.#home = world.random.int(addresses.length);
-    this.#memberAt(this.#home).dial();
+    this.#homeIndex = world.random.int(addresses.length);
+    this.#memberAt(this.#homeIndex).dial();
     this.#dial = dial;
     this.#stopFollowing = onChange(listed, (later) => this.#replace(later));
   }
@@ -154,13 +154,13 @@ export class Members {
    */
   #replace(addresses: readonly Address[]): void {
     if (addresses.length === 0) return;
-    const [previousMembers, home] = [this.#members, this.#memberAt(this.#home)];
+    const [previousMembers, home] = [this.#members, this.#memberAt(this.#homeIndex)];
     const findExisting = ({ host, port }: Address) =>
       previousMembers.find(({ address }) => address.host === host && address.port === port);
     this.#members = addresses.map((address) => findExisting(address) ?? new Member(address, this.#dial));
     for (const member of previousMembers) if (!this.#members.includes(member)) member.retire();
     const homeIndex = this.#members.indexOf(home);
-    this.#home = homeIndex >= 0 ? homeIndex : this.#world.random.int(addresses.length);
+    this.#homeIndex = homeIndex >= 0 ? homeIndex : this.#world.random.int(addresses.length);
     // The leader that could not be found may be among the new members.
     this.#unreachable = undefined;
   }
@@ -174,7 +174,7 @@ export class Members {
     if (leader === undefined) return this.#usableHome();
     const leaderMember = this.#members.find((member) => member.is(leader) === true);
     if (leaderMember !== undefined && isUsable(leaderMember)) return leaderMember;
-    if (!this.#forwarded) return undefined;
+    if (!this.#isForwarding) return undefined;
     const leaderChoice = this.#chooseLeader(nowMs);
     return leaderChoice === 'wait' || leaderChoice === undefined ? this.#usableHome() : leaderChoice;
   }
@@ -191,7 +191,7 @@ export class Members {
   async reach(options: {
     readonly untilMs: number;
     /** Whether the caller has given up. */
-    readonly gone: () => boolean;
+    readonly isAborted: () => boolean;
     readonly forWatch?: boolean;
   }): Promise<Member> {
     const { clock, timers } = this.#world;
@@ -200,7 +200,7 @@ export class Members {
       if (this.#closed) throw storeError('unavailable', { detail: 'the client was closed' });
       const member = this.#chooseMember(nowMs, options.forWatch === true);
       if (member !== undefined) return member;
-      if (options.gone()) throw storeError('timeout', { detail: 'the caller gave up' });
+      if (options.isAborted()) throw storeError('timeout', { detail: 'the caller gave up' });
       if (nowMs + pollMs >= options.untilMs)
         throw storeError('timeout', { detail: 'no member of the store can be reached' });
       await timers.sleep(pollMs);
@@ -217,18 +217,18 @@ export class Members {
     const { leader, store } = error.details;
     if (typeof leader === 'string' && leader !== '' && member.is(leader) !== true) {
       this.#leader = leader;
-      this.#forwarded = false;
+      this.#isForwarding = false;
       return;
     }
     if (this.#leader !== undefined && member.is(this.#leader) === true) this.#leader = undefined;
-    if (this.#memberAt(this.#home) !== member) return;
+    if (this.#memberAt(this.#homeIndex) !== member) return;
     const responds = store !== undefined;
     // During an election no member knows a leader, so stay with a responsive member for a while.
     if (responds && failingMs < responseTimeoutMs) return;
     const fallback = responds
       ? undefined
       : this.#members.find((other) => other !== member && isUsable(other));
-    this.#home = fallback === undefined ? this.#home + 1 : this.#members.indexOf(fallback);
+    this.#homeIndex = fallback === undefined ? this.#homeIndex + 1 : this.#members.indexOf(fallback);
   }
 
   /** Learns the leader's name from the response of a member that forwarded the request to the leader. */
@@ -239,7 +239,7 @@ export class Members {
     if (unreachableLeader?.leader === leader && this.#world.clock.monotonicMs() < unreachableLeader.untilMs) return;
     if (member.is(leader) === true) return;
     this.#leader = leader;
-    this.#forwarded = true;
+    this.#isForwarding = true;
   }
 
   async close(): Promise<void> {
@@ -255,7 +255,7 @@ export class Members {
   }
 
   #usableHome(): Member | undefined {
-    const home = this.#memberAt(this.#home);
+    const home = this.#memberAt(this.#homeIndex);
     return isUsable(home) ? home : undefined;
   }
 
@@ -267,7 +267,7 @@ export class Members {
     const leader = forWatch ? undefined : this.#chooseLeader(nowMs);
     if (leader === 'wait') return undefined;
     if (leader !== undefined) return leader;
-    const rotation = this.#members.map((_, offset) => this.#memberAt(this.#home + offset));
+    const rotation = this.#members.map((_, offset) => this.#memberAt(this.#homeIndex + offset));
     const [home] = rotation;
     if (home !== undefined && (isUsable(home) || this.#keepConnecting(home, nowMs)))
       return isUsable(home) ? this.#setHome(home, nowMs) : undefined;
@@ -310,7 +310,7 @@ export class Members {
 
   /** Makes `member` the new home, and stops connecting to members that could not be reached. */
   #setHome(member: Member, nowMs: number): Member {
-    this.#home = this.#members.indexOf(member);
+    this.#homeIndex = this.#members.indexOf(member);
     for (const other of this.#members) if (!other.isConnecting(nowMs)) other.stopDialing();
     return member;
   }

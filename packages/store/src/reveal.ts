@@ -1,6 +1,6 @@
 import type { MessageContent } from '@kubelab/telemetry';
 import { decodeForDisplay } from '@kubelab/telemetry/contents';
-import { hidden, withoutSecrets } from '@kubelab/telemetry/redaction';
+import { hiddenPlaceholder, withoutSecrets } from '@kubelab/telemetry/redaction';
 import type { Message } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
 import {
@@ -72,7 +72,7 @@ export function revealTxn(bytes: Uint8Array): unknown {
 
 /** Turns keys into text and values into API objects without secrets. All other bytes are hidden. */
 function readable(part: unknown): unknown {
-  if (part instanceof Uint8Array) return hidden;
+  if (part instanceof Uint8Array) return hiddenPlaceholder;
   if (Array.isArray(part))
     return [
       ...part.slice(0, itemsMax).map(readable),
@@ -83,14 +83,14 @@ function readable(part: unknown): unknown {
   const displayField = (name: string, field: unknown) => {
     if (!(field instanceof Uint8Array)) return readable(field);
     if (name === 'key' || name === 'rangeEnd') return decoder.decode(field);
-    return name === 'value' ? storedObject(key, field) : hidden;
+    return name === 'value' ? storedObject(key, field) : hiddenPlaceholder;
   };
   return Object.fromEntries(Object.entries(part).map(([name, field]) => [name, displayField(name, field)]));
 }
 
 function storedObject(key: string, value: Uint8Array): unknown {
   const [, group, resource] = objectKey.exec(key) ?? [];
-  if (group === undefined || resource === undefined) return hidden;
+  if (group === undefined || resource === undefined) return hiddenPlaceholder;
   return decodeForDisplay(value, (object) =>
     withoutSecrets({ group: group === 'core' ? '' : group, resource }, object),
   );

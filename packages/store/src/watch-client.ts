@@ -34,7 +34,7 @@ export class ResumingWatch implements StoreWatch {
    * Number of events from #nextRevision on that were already delivered as fragments.
    * A new stream sends them again.
    */
-  #delivered = 0;
+  #partialEventCount = 0;
   #stream: WireStream | undefined;
   #closed = false;
 
@@ -95,16 +95,16 @@ export class ResumingWatch implements StoreWatch {
       return;
     }
     this.#stream = stream;
-    let eventsToSkip = this.#delivered;
+    let eventsToSkip = this.#partialEventCount;
     try {
       for await (const message of stream) {
         const response = decodeOnce(message.payload);
         const events = response.events.slice(eventsToSkip);
         eventsToSkip -= response.events.length - events.length;
-        if (response.fragment === true) this.#delivered += events.length;
+        if (response.fragment === true) this.#partialEventCount += events.length;
         else {
           this.#nextRevision = Math.max(this.#nextRevision, response.header.revision + 1);
-          this.#delivered = 0;
+          this.#partialEventCount = 0;
           eventsToSkip = 0;
         }
         if (events.length > 0 || response.events.length === 0) yield { ...response, events };
@@ -116,13 +116,13 @@ export class ResumingWatch implements StoreWatch {
 }
 
 /** Identical watches on one connection receive the same payload object, which is decoded only once. */
-const decoded = new WeakMap<Uint8Array, WatchResponse>();
+const decodedResponses = new WeakMap<Uint8Array, WatchResponse>();
 
 function decodeOnce(payload: Uint8Array): WatchResponse {
-  const cachedResponse = decoded.get(payload);
+  const cachedResponse = decodedResponses.get(payload);
   if (cachedResponse !== undefined) return cachedResponse;
   const response = decodeWatchResponse(payload);
-  decoded.set(payload, response);
+  decodedResponses.set(payload, response);
   return response;
 }
 

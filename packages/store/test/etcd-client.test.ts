@@ -57,9 +57,9 @@ t.test('written values can be read at any revision, with their versions', async 
   const range = { key: toBytes('/a/'), rangeEnd: prefixEnd(toBytes('/a/')) };
   const now = await store.range({ ...range, limit: 1 });
   t.match([now.count, now.more, toText(now.kvs[0]?.value), now.kvs[0]?.version], [2, true, 'two', 2]);
-  const earlier = await store.range({ ...range, revision: firstPut.header.revision });
+  const earlierRange = await store.range({ ...range, revision: firstPut.header.revision });
   t.strictSame(
-    earlier.kvs.map((kv) => toText(kv.value)),
+    earlierRange.kvs.map((kv) => toText(kv.value)),
     ['one'],
   );
   const countResponse = await store.range({ ...range, countOnly: true });
@@ -88,11 +88,11 @@ t.test('a transaction compares, returns a result for each operation, and may be 
     failure: [],
   });
   t.equal(response.succeeded, true);
-  const [range, nested, deleted] = response.responses;
+  const [range, nested, deleteResult] = response.responses;
   t.equal(range?.type === 'range' && toText(range.kvs[0]?.value), 'v1');
   const nestedPut = nested?.type === 'txn' ? nested.responses[0] : undefined;
   t.equal(nestedPut?.type === 'put' && toText(nestedPut.prevKv?.value), 'v1');
-  t.equal(deleted?.type === 'deleteRange' && deleted.deleted, 0);
+  t.equal(deleteResult?.type === 'deleteRange' && deleteResult.deleted, 0);
 });
 
 t.test('errors keep their type on the way to the client', async (t) => {
@@ -116,8 +116,8 @@ t.test('errors keep their type on the way to the client', async (t) => {
 
 t.test('a lease is granted, renewed, read and revoked with its keys', async (t) => {
   const id = 0x7fff_ffff_ffff_fff1n;
-  const granted = await store.leaseGrant({ id, ttl: 60 });
-  t.strictSame([granted.id, granted.ttl], [id, 60]);
+  const grantedLease = await store.leaseGrant({ id, ttl: 60 });
+  t.strictSame([grantedLease.id, grantedLease.ttl], [id, 60]);
   await t.rejects(store.leaseGrant({ id, ttl: 60 }), { code: 'leaseExists' });
   await put('/l', 'x', id);
   t.equal((await store.range({ key: toBytes('/l') })).kvs[0]?.lease, id);

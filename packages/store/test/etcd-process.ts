@@ -32,7 +32,7 @@ export interface EtcdClusterOptions {
 /** Starts Debian's etcd (package etcd-server) on loopback, without syncing to disk. */
 export async function startEtcd({ members = 1, tls }: EtcdClusterOptions = {}): Promise<EtcdCluster> {
   const directory = await mkdtemp(join(tmpdir(), 'etcd-'));
-  const ports = await freePorts(2 * members);
+  const ports = await findFreePorts(2 * members);
   const peers = ports.slice(members).map((port) => `http://127.0.0.1:${port}`);
   const initialCluster = peers.map((url, index) => `m${index}=${url}`).join(',');
   const security =
@@ -126,7 +126,7 @@ class Member implements EtcdMember {
 }
 
 /** Keeps all ports open until the last is found, so that they differ. */
-async function freePorts(count: number): Promise<number[]> {
+async function findFreePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(
     Array.from({ length: count }, async () => {
       const server = createServer();

@@ -21,13 +21,13 @@ const toText = (value: Uint8Array) => Buffer.from(value).toString();
 
 type EtcdResponse = Message<typeof etcdMessages.watchResponse>;
 
-function header(revision: number) {
+function headerAt(revision: number) {
   return { clusterId: '0', memberId: '0', revision, raftTerm: 1 };
 }
 
 function reply(revision: number, fields: Partial<EtcdResponse> = {}): EtcdResponse {
   return {
-    header: header(revision),
+    header: headerAt(revision),
     watchId: 0,
     created: false,
     canceled: false,
@@ -48,7 +48,7 @@ const put = (key: string, revision: number, version = 1) => ({
   kv: kv(key, revision, version),
   prevKv: undefined,
 });
-const deletion = (key: string, revision: number) => ({ ...put(key, revision, 0), type: 'delete' as const });
+const deleteEvent = (key: string, revision: number) => ({ ...put(key, revision, 0), type: 'delete' as const });
 
 interface StreamScript {
   readonly responses: readonly (EtcdResponse | GrpcError)[];
@@ -187,7 +187,7 @@ function oldServerWith(
       }
       const kvs = [...keys.values()].filter(({ modRevision }) => modRevision >= minModRevision);
       return {
-        header: header(revision),
+        header: headerAt(revision),
         kvs: countOnly === true ? [] : kvs,
         more: false,
         count: keys.size,
@@ -216,7 +216,7 @@ t.test('a progress notification from an old etcd is ignored if it overtakes even
           reply(8, { events: [put('/b', 5), put('/other', 6)] }),
           progressReply(6),
           progressReply(7),
-          reply(8, { events: [deletion('/a', 7)] }),
+          reply(8, { events: [deleteEvent('/a', 7)] }),
           progressReply(7),
           progressReply(8),
           reply(8, { events: [put('/b', 8, 2)] }),
@@ -264,11 +264,11 @@ t.test('compaction and denied permission end a watch, but a lost leader does not
   ];
   const compactedResponses = scriptedWatch(watchAllKeys, cancelScripts({ compactRevision: 7 })).responses;
   await t.rejects(compactedResponses.next(), { code: 'compacted', compactRevision: 7 });
-  const denied = scriptedWatch(
+  const deniedResponses = scriptedWatch(
     watchAllKeys,
     cancelScripts({ cancelReason: 'rpc error: etcdserver: permission denied' }),
   ).responses;
-  await t.rejects(denied.next(), { code: 'permissionDenied' });
+  await t.rejects(deniedResponses.next(), { code: 'permissionDenied' });
   const leaderlessWatch = scriptedWatch(watchAllKeys, cancelScripts({ cancelReason: 'etcdserver: no leader' }));
   t.strictSame(await take(leaderlessWatch.responses, 1), ['9: put /a@9']);
   leaderlessWatch.watch.close();
@@ -285,7 +285,7 @@ t.test('a paged read uses a single revision, and starts over if that revision is
     const inside = keys.filter((key) => inRange(key, request)).sort(compareKeys);
     const kvs = inside.slice(0, request.limit).map((key) => kv(toText(key), request.revision ?? revision));
     revision += 1;
-    return { header: header(revision - 1), kvs, more: inside.length > kvs.length, count: inside.length };
+    return { header: headerAt(revision - 1), kvs, more: inside.length > kvs.length, count: inside.length };
   };
   const range = { key: toBytes('/k/'), rangeEnd: prefixEnd(toBytes('/k/')) };
   const whole = await readInPages(range, readRange);

@@ -11,10 +11,10 @@ t.test(
       ['ffff', '00'],
       ['', '00'],
     ] as const;
-    for (const [hex, expectedEnd] of cases)
-      for (const prefix of [Buffer.from(hex, 'hex'), new Uint8Array(Buffer.from(hex, 'hex'))]) {
+    for (const [prefixHex, expectedEnd] of cases)
+      for (const prefix of [Buffer.from(prefixHex, 'hex'), new Uint8Array(Buffer.from(prefixHex, 'hex'))]) {
         t.equal(Buffer.from(prefixEnd(prefix)).toString('hex'), expectedEnd);
-        t.equal(Buffer.from(prefix).toString('hex'), hex);
+        t.equal(Buffer.from(prefix).toString('hex'), prefixHex);
       }
   },
 );

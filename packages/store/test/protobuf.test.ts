@@ -94,9 +94,9 @@ t.test('a range request has the bytes that the protobuf specification prescribes
 });
 
 t.test('a response of etcd 3.4 is decoded, and encoded to the same bytes', async (t) => {
-  for (const [type, golden] of recorded) {
-    const decoded = type.decode(fromHex(golden));
-    t.equal(hexOf(type.encode(decoded)), golden.replaceAll(' ', ''));
+  for (const [type, recordedHex] of recorded) {
+    const decoded = type.decode(fromHex(recordedHex));
+    t.equal(hexOf(type.encode(decoded)), recordedHex.replaceAll(' ', ''));
   }
 });
 
@@ -131,7 +131,7 @@ t.test('unknown fields are skipped, whatever their type', async (t) => {
 });
 
 t.test('repeated numbers are read packed and unpacked, and written packed', async (t) => {
-  const decodeFilters = (filters: string) => m.watchRequest.decode(fromHex(filters)).create?.filters;
+  const decodeFilters = (requestHex: string) => m.watchRequest.decode(fromHex(requestHex)).create?.filters;
   t.strictSame(decodeFilters('0a 04 2a 02 00 01'), ['noPut', 'noDelete']);
   t.strictSame(decodeFilters('0a 04 28 00 28 01'), ['noPut', 'noDelete']);
   t.equal(hexOf(m.watchRequest.encode({ create: { filters: ['noPut', 'noDelete'] } })), '0a042a020001');

@@ -9,9 +9,9 @@ t.test('errors have the codes and texts of etcd, and are decoded to the same err
     ['notEnoughStarted', 'failedPrecondition', 're-configuration failed due to not enough started members'],
     ['noSpace', 'resourceExhausted', 'mvcc: database space exceeded'],
   ] as const;
-  for (const [code, grpc, text] of cases) {
+  for (const [code, grpcCode, text] of cases) {
     const status = toGrpcStatus(storeError(code));
-    t.strictSame(status, { code: grpcCodes[grpc], details: `etcdserver: ${text}` });
+    t.strictSame(status, { code: grpcCodes[grpcCode], details: `etcdserver: ${text}` });
     t.equal(fromGrpcStatus(status, { write: true }).code, code);
   }
 });

@@ -36,11 +36,11 @@ class FakeCluster {
   partitionedHost: string | undefined;
   revision = 1;
   /** Followers execute requests as the leader would, and name the leader in their responses. */
-  forwards = false;
+  forwardsWrites = false;
   /** Name by which a member introduces itself and is named as leader. */
   readonly nameOf: (host: string) => string;
   /** Hosts that any client tried to connect to. */
-  readonly dialed: string[] = [];
+  readonly dialedHosts: string[] = [];
   /** The member that answered each request. */
   readonly servedBy: string[] = [];
 
@@ -72,7 +72,7 @@ class FakeCluster {
         'store.txn': () => {
           const leader = this.partitionedHost === host ? undefined : this.leader;
           const leaderName = leader === undefined ? undefined : this.nameOf(leader);
-          if (leader !== host && !(this.forwards && leader !== undefined))
+          if (leader !== host && !(this.forwardsWrites && leader !== undefined))
             throw toWireError(storeError('noLeader'), leaderName);
           this.servedBy.push(host);
           this.revision += 1;
@@ -95,7 +95,7 @@ class FakeCluster {
     const network = {
       listen: world.network.listen,
       connect: (options: Parameters<typeof world.network.connect>[0]) => {
-        this.dialed.push(options.address.host);
+        this.dialedHosts.push(options.address.host);
         return world.network.connect(options);
       },
     };
@@ -116,8 +116,8 @@ class FakeCluster {
       isDone = true;
     });
     completion.catch(() => undefined);
-    const finished = await this.simulation.run({ untilMs: 120_000, until: () => isDone });
-    if (!finished) throw new Error('not done in two virtual minutes');
+    const hasFinished = await this.simulation.run({ untilMs: 120_000, until: () => isDone });
+    if (!hasFinished) throw new Error('not done in two virtual minutes');
     await completion;
   }
 
@@ -140,7 +140,7 @@ const range = { key: toBytes('k') };
 const seeds = Array.from({ length: 20 }, (_, seed) => seed + 1);
 
 t.test('a client reuses one healthy connection, and clients spread over all members', async (t) => {
-  const homes = new Set<string>();
+  const initialMembers = new Set<string>();
   for (const seed of seeds) {
     const cluster = new FakeCluster(seed);
     await cluster.run(async () => {
@@ -149,13 +149,13 @@ t.test('a client reuses one healthy connection, and clients spread over all memb
       const watch = store.watch(range)[Symbol.asyncIterator]();
       await watch.next();
       await store.range(range);
-      t.equal(cluster.dialed.length, 1);
-      t.strictSame(new Set(cluster.servedBy), new Set(cluster.dialed));
-      homes.add(cluster.dialed[0] ?? '');
+      t.equal(cluster.dialedHosts.length, 1);
+      t.strictSame(new Set(cluster.servedBy), new Set(cluster.dialedHosts));
+      initialMembers.add(cluster.dialedHosts[0] ?? '');
       await store.close();
     });
   }
-  t.strictSame([...homes].sort(), hosts);
+  t.strictSame([...initialMembers].sort(), hosts);
 });
 
 t.test("a client dials the reported leader directly if the leader's name is its host name", async (t) => {
@@ -164,10 +164,10 @@ t.test("a client dials the reported leader directly if the leader's name is its 
     await cluster.run(async () => {
       const store = cluster.connectClient('client');
       await store.txn(writeRequest);
-      t.equal(cluster.dialed.length, cluster.dialed[0] === 'b' ? 1 : 2);
+      t.equal(cluster.dialedHosts.length, cluster.dialedHosts[0] === 'b' ? 1 : 2);
       await Promise.all(Array.from({ length: 20 }, () => store.txn(writeRequest)));
       t.strictSame(new Set(cluster.servedBy), new Set(['b']));
-      t.equal(cluster.dialed.length, cluster.dialed[0] === 'b' ? 1 : 2);
+      t.equal(cluster.dialedHosts.length, cluster.dialedHosts[0] === 'b' ? 1 : 2);
       await store.close();
     });
   }
@@ -179,7 +179,7 @@ t.test('if only the name of the leader is known, its address is found by asking 
     await cluster.run(async () => {
       const store = cluster.connectClient('client');
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 1_000);
-      t.equal(new Set(cluster.dialed).size, cluster.dialed.length, 'no member is dialled twice');
+      t.equal(new Set(cluster.dialedHosts).size, cluster.dialedHosts.length, 'no member is dialled twice');
       t.strictSame(cluster.servedBy, ['b']);
       await store.close();
     });
@@ -189,20 +189,20 @@ t.test('if only the name of the leader is known, its address is found by asking 
 t.test('a member forwards requests until the client is connected to the leader', async (t) => {
   for (const seed of seeds) {
     const cluster = new FakeCluster(seed, (host) => `member-${host}`);
-    cluster.forwards = true;
+    cluster.forwardsWrites = true;
     await cluster.run(async () => {
       const store = cluster.connectClient('client');
       await store.txn(writeRequest);
-      const [home = ''] = cluster.servedBy;
+      const [initialMember = ''] = cluster.servedBy;
       // Connecting to the leader takes long, but no request waits for it.
-      cluster.simulation.network.setFaults('client', 'b', { delayMs: home === 'b' ? 0 : 200 });
+      cluster.simulation.network.setFaults('client', 'b', { delayMs: initialMember === 'b' ? 0 : 200 });
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 100);
       const { timers } = cluster.simulation.world('other');
       for (let n = 0; n < 20; n += 1) {
         t.ok((await timed(cluster, () => store.txn(writeRequest))) < 500);
         await timers.sleep(100);
       }
-      t.strictSame(new Set(cluster.servedBy), new Set([home, 'b']));
+      t.strictSame(new Set(cluster.servedBy), new Set([initialMember, 'b']));
       t.equal(cluster.servedBy.at(-1), 'b');
       await store.close();
     });
@@ -212,7 +212,7 @@ t.test('a member forwards requests until the client is connected to the leader',
 t.test('clients of an unreachable leader use members that forward to it', async (t) => {
   for (const seed of seeds) {
     const cluster = new FakeCluster(seed);
-    cluster.forwards = true;
+    cluster.forwardsWrites = true;
     await cluster.run(async () => {
       cluster.blockLink('b', 'client');
       const store = cluster.connectClient('client');
@@ -231,14 +231,14 @@ t.test('when its member dies, a client uses another within two seconds, and watc
       const store = cluster.connectClient('client');
       const watch = store.watch({ ...range, startRevision: 1 })[Symbol.asyncIterator]();
       await watch.next();
-      const [home = ''] = cluster.servedBy;
-      cluster.simulation.crash(home);
-      if (cluster.leader === home) cluster.leader = hosts.find((host) => host !== home);
+      const [initialMember = ''] = cluster.servedBy;
+      cluster.simulation.crash(initialMember);
+      if (cluster.leader === initialMember) cluster.leader = hosts.find((host) => host !== initialMember);
       const nextResponse = watch.next();
       t.ok((await timed(cluster, () => store.range(range))) < 2_000);
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
       await nextResponse;
-      t.not(cluster.servedBy.at(-1), home);
+      t.not(cluster.servedBy.at(-1), initialMember);
       await store.close();
     });
   }
@@ -268,9 +268,9 @@ t.test('a client fails over from an unresponsive member within two seconds', asy
     await cluster.run(async () => {
       const store = cluster.connectClient('client');
       await store.range(range);
-      const [home = ''] = cluster.servedBy;
-      if (cluster.leader === home) cluster.leader = hosts.find((host) => host !== home);
-      cluster.blockLink(home, 'client');
+      const [initialMember = ''] = cluster.servedBy;
+      if (cluster.leader === initialMember) cluster.leader = hosts.find((host) => host !== initialMember);
+      cluster.blockLink(initialMember, 'client');
       const lost = store.txn(writeRequest).catch((error: unknown) => error);
       t.ok((await timed(cluster, () => store.range(range))) < 2_000, 'a read is retried on another member');
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000, 'the next write goes elsewhere');
@@ -306,11 +306,11 @@ t.test('a client waits out a short election, but fails over if its member stays 
       cluster.leader = undefined;
       const store = cluster.connectClient('client');
       cluster.simulation.schedule(700, () => {
-        cluster.leader = cluster.dialed[0];
+        cluster.leader = cluster.dialedHosts[0];
       });
       await store.txn(writeRequest);
-      t.equal(cluster.dialed.length, 1);
-      cluster.partitionedHost = cluster.dialed[0];
+      t.equal(cluster.dialedHosts.length, 1);
+      cluster.partitionedHost = cluster.dialedHosts[0];
       cluster.leader = hosts.find((host) => host !== cluster.partitionedHost);
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
       t.equal(cluster.servedBy.at(-1), cluster.leader);

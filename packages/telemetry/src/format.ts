@@ -35,7 +35,7 @@ export function formatLogLine(line: string, options: { readonly colour: boolean 
     ...extraFields,
     ...trace,
   ];
-  return [parts.join(' '), ...errorLines(fields.error)].join('\n');
+  return [parts.join(' '), ...formatErrorLines(fields.error)].join('\n');
 }
 
 function parse(line: string): Record<string, unknown> | undefined {
@@ -53,7 +53,7 @@ function formatValue(value: unknown): string {
   return printable(text !== undefined && /^[^\s"]+$/.test(text) ? text : JSON.stringify(value));
 }
 
-function errorLines(error: unknown): string[] {
+function formatErrorLines(error: unknown): string[] {
   if (error === undefined) return [];
   const { stack } = propertiesOf(error);
   const text = typeof stack === 'string' ? stack : formatValue(error);

@@ -7,7 +7,7 @@ export { matchesComponent, isOfKind } from './message-selection.js';
 export { type Counter, type Distribution, type Histogram, Metrics, type MetricValues } from './metrics.js';
 export { type OtlpPost, otlpClient } from './otlp-client.adapter.js';
 export { exportSpans } from './otlp-exporter.adapter.js';
-export { type ExportSettings, exportSettings } from './otlp-settings.js';
+export { type ExportSettings, readExportSettings } from './otlp-settings.js';
 export { printable } from './printable.js';
 export { processMetrics } from './process-metrics.adapter.js';
 export * from './recording.js';

@@ -32,7 +32,7 @@ const laneBytesMax: Readonly<Record<Lane, number>> = {
   decisions: 4 * 2 ** 20,
 };
 /** The estimated memory overhead of an entry, excluding its line. */
-const entryBytes = 64;
+const entryOverheadBytes = 64;
 
 /** Consecutive lines of one lane. Lines are numbered from 1 in each run of a component. */
 export interface JournalBatch {
@@ -60,7 +60,7 @@ export interface Journal {
   /** `line` is one JSON object without a line break. */
   add(lane: Lane, line: string): void;
   /** Like add(), but the line is only built when it is read. `bytes` estimates the memory until then. */
-  defer(lane: Lane, line: () => string, bytes: number): void;
+  addLazy(lane: Lane, line: () => string, bytes: number): void;
   /** Returns about `bytesMax` of the lines after the number `afterLineNumber`, or undefined if there are none. */
   read(lane: Lane, afterLineNumber: number, bytesMax: number): JournalBatch | undefined;
   /** Forgets the lines up to this number, which have been stored. */
@@ -83,16 +83,16 @@ export function createJournal(clock: Pick<Clock, 'nowMs'>, isKept: boolean): Jou
   const notify = (event: Lane | 'flush') => {
     for (const reader of readers) reader(event);
   };
-  const defer = (lane: Lane, line: Entry['line'], bytes: number) => {
+  const addLazy = (lane: Lane, line: Entry['line'], bytes: number) => {
     if (!isKept) return;
-    queues.get(lane)?.add({ line, bytes: bytes + entryBytes, timeMs: clock.nowMs() });
+    queues.get(lane)?.add({ line, bytes: bytes + entryOverheadBytes, timeMs: clock.nowMs() });
     notify(lane);
   };
   return {
     isKept,
     run: clock.nowMs(),
-    add: (lane, line) => defer(lane, line, line.length),
-    defer,
+    add: (lane, line) => addLazy(lane, line, line.length),
+    addLazy,
     read: (lane, afterLineNumber, bytesMax) => queues.get(lane)?.read(afterLineNumber, bytesMax),
     acknowledge: (lane, lastLineNumber) => queues.get(lane)?.acknowledge(lastLineNumber),
     flush: () => notify('flush'),

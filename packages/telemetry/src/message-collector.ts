@@ -23,19 +23,19 @@ export function createMessageCollector(
   });
   const startedAtMs = clock.nowMs();
   let totalCount = 0;
-  const followers = new Set<MessageListener>();
+  const listeners = new Set<MessageListener>();
   const contentListeners = new Set<MessageListener>();
-  const remove = (follower: MessageListener) => {
-    followers.delete(follower);
-    contentListeners.delete(follower);
+  const remove = (listener: MessageListener) => {
+    listeners.delete(listener);
+    contentListeners.delete(listener);
   };
   const notifyFollowers = (message: MessageRecord, readContent: ReadContent | undefined) => {
-    for (const follower of followers) {
+    for (const listener of listeners) {
       try {
-        follower(message, readContent && contentListeners.has(follower) ? readContent : undefined);
+        listener(message, readContent && contentListeners.has(listener) ? readContent : undefined);
       } catch {
         // A listener that throws is removed, so that tracing never affects the component.
-        remove(follower);
+        remove(listener);
       }
     }
   };
@@ -50,7 +50,7 @@ export function createMessageCollector(
         message,
         recordBytes + (message.hop ? hopBytes : 0) + message.kind.length + message.key.length,
       );
-      if (followers.size > 0) notifyFollowers(message, readContent);
+      if (listeners.size > 0) notifyFollowers(message, readContent);
     },
     recent: () => latest.all(),
     log: () => {
@@ -63,7 +63,7 @@ export function createMessageCollector(
     },
     pack: (packRecords) => latest.pack(packRecords),
     follow: (listener, options) => {
-      followers.add(listener);
+      listeners.add(listener);
       if (options?.wantsContents === true) contentListeners.add(listener);
       return () => remove(listener);
     },

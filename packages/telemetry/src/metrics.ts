@@ -90,8 +90,8 @@ export class Histogram implements Metric {
   constructor(name: string, help: string, labelNames: readonly string[], buckets: readonly number[]) {
     this.#header = formatHeader(name, help, 'histogram');
     this.#buckets = buckets;
-    const empty = () => ({ counts: buckets.map(() => 0), sum: 0, count: 0 });
-    this.#series = new SeriesMap(name, labelNames, empty);
+    const createSeries = () => ({ counts: buckets.map(() => 0), sum: 0, count: 0 });
+    this.#series = new SeriesMap(name, labelNames, createSeries);
   }
 
   observe(labels: Labels, value: number): void {
@@ -211,15 +211,15 @@ class LabelTrie<T> {
 class SeriesMap<T> {
   readonly #name: string;
   readonly #labelNames: readonly string[];
-  readonly #empty: () => T;
+  readonly #createSeries: () => T;
   readonly #seriesByLabels = new Map<string, T>();
   /** Finds a known series without formatting its labels, which takes longer than most measured operations. */
   #trie = new LabelTrie<T>();
 
-  constructor(name: string, labelNames: readonly string[], empty: () => T) {
+  constructor(name: string, labelNames: readonly string[], createSeries: () => T) {
     this.#name = name;
     this.#labelNames = labelNames;
-    this.#empty = empty;
+    this.#createSeries = createSeries;
   }
 
   getOrCreate(labels: Labels): T {
@@ -232,7 +232,7 @@ class SeriesMap<T> {
   }
 
   #add(labels: Labels): T {
-    const series = this.#find(labels);
+    const series = this.#findOrCreate(labels);
     if (this.#seriesByLabels.size >= seriesMax) return series;
     let level = this.#trie;
     for (const name of this.#labelNames) {
@@ -245,13 +245,13 @@ class SeriesMap<T> {
     return series;
   }
 
-  #find(labels: Labels): T {
+  #findOrCreate(labels: Labels): T {
     const key = this.#labelNames.map((name) => `${name}="${escapeLabelValue(labels[name] ?? '')}"`).join(',');
     const existingSeries = this.#seriesByLabels.get(key);
     if (existingSeries !== undefined) return existingSeries;
-    const full = this.#seriesByLabels.size >= seriesMax;
-    const storedKey = full ? this.#labelNames.map((name) => `${name}="other"`).join(',') : key;
-    const series = this.#seriesByLabels.get(storedKey) ?? this.#empty();
+    const isFull = this.#seriesByLabels.size >= seriesMax;
+    const storedKey = isFull ? this.#labelNames.map((name) => `${name}="other"`).join(',') : key;
+    const series = this.#seriesByLabels.get(storedKey) ?? this.#createSeries();
     this.#seriesByLabels.set(storedKey, series);
     return series;
   }

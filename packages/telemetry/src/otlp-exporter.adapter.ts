@@ -32,23 +32,23 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
   const { url, headers, tracer, log } = options;
   const post = otlpClient({ url, headers, contentType: 'application/json', deadlineMs: 5_000, log });
   const queue: SpanRecord[] = [];
-  let dropped = 0;
+  let droppedCount = 0;
   let consecutiveFailures = 0;
   let timer: NodeJS.Timeout | undefined;
   let sending: Promise<void> = Promise.resolve();
   // The name that OpenTelemetry's SDKs use for their own metric, as written by its Prometheus exporter.
-  const exported = options.metrics.counter(
+  const exportedCounter = options.metrics.counter(
     'otel_sdk_exporter_span_exported_total',
     'Number of exported spans. Those with an error_type were not accepted by the collector.',
     ['error_type'],
   );
-  exported.add({ error_type: '' }, 0);
-  const drop = (count: number, reason: string) => {
-    dropped += count;
-    exported.add({ error_type: reason }, count);
+  exportedCounter.add({ error_type: '' }, 0);
+  const countDropped = (count: number, reason: string) => {
+    droppedCount += count;
+    exportedCounter.add({ error_type: reason }, count);
   };
   const unsubscribe = tracer.onEnd((span) => {
-    if (queue.length >= queueMax) drop(1, 'queue_full');
+    if (queue.length >= queueMax) countDropped(1, 'queue_full');
     else queue.push(span);
   });
   /** Sends the queued spans, and returns the delay until the next attempt. */
@@ -58,13 +58,13 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
       const response = await post(JSON.stringify(toExportRequest(batch)));
       if ('body' in response) {
         consecutiveFailures = 0;
-        exported.add({ error_type: '' }, batch.length);
+        exportedCounter.add({ error_type: '' }, batch.length);
       } else {
         if (consecutiveFailures === 0) log.warn({ error: response.problem, url }, 'the collector does not accept spans');
         consecutiveFailures += 1;
         if (response.isRetryable)
           return Math.min(retryMsMax, response.retryAfterMs ?? exportIntervalMs * 2 ** (consecutiveFailures - 1));
-        drop(batch.length, 'not_taken');
+        countDropped(batch.length, 'not_taken');
       }
       queue.splice(0, batch.length);
     }
@@ -78,14 +78,14 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
   schedule(exportIntervalMs);
   return {
     get dropped() {
-      return dropped;
+      return droppedCount;
     },
     stop: async () => {
       unsubscribe();
       await sending;
       clearTimeout(timer);
       await flush();
-      if (queue.length > 0) drop(queue.splice(0).length, 'not_taken');
+      if (queue.length > 0) countDropped(queue.splice(0).length, 'not_taken');
     },
   };
 }

@@ -17,7 +17,7 @@ export interface ExportSettings {
  * need their own endpoint, because the collector at the general endpoint often accepts only traces, as Jaeger
  * does.
  */
-export function exportSettings(
+export function readExportSettings(
   signal: 'traces' | 'logs',
   env: Readonly<Record<string, string | undefined>>,
   log: Logger,
@@ -27,13 +27,13 @@ export function exportSettings(
   if (readVariable('OTEL_SDK_DISABLED')?.toLowerCase() === 'true') return undefined;
   const prefix = `OTEL_EXPORTER_OTLP_${signal.toUpperCase()}`;
   const selector = `OTEL_${signal.toUpperCase()}_EXPORTER`;
-  const endpoint = readVariable(`${prefix}_ENDPOINT`);
+  const signalEndpoint = readVariable(`${prefix}_ENDPOINT`);
   const baseEndpoint = readVariable('OTEL_EXPORTER_OTLP_ENDPOINT');
-  const hasEndpoint = endpoint !== undefined || (signal === 'traces' && baseEndpoint !== undefined);
+  const hasEndpoint = signalEndpoint !== undefined || (signal === 'traces' && baseEndpoint !== undefined);
   const exporters = readVariable(selector)?.toLowerCase() ?? (hasEndpoint ? 'otlp' : 'none');
   if (exporters === 'none') return undefined;
   if (!exporters.split(/\s*,\s*/).includes('otlp')) return refuse(`${selector} must be otlp or none`);
-  const url = endpoint ?? `${(baseEndpoint ?? defaultEndpoint).replace(/\/+$/, '')}/v1/${signal}`;
+  const url = signalEndpoint ?? `${(baseEndpoint ?? defaultEndpoint).replace(/\/+$/, '')}/v1/${signal}`;
   // The address is not logged, because it may have a password.
   if (!isHttpUrlWithoutLogin(url))
     return refuse('the OTLP endpoint must be an http or https URL without a password');

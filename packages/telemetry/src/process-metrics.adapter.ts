@@ -12,8 +12,8 @@ export function processMetrics(metrics: Metrics): { stop(): void } {
   const cpu = metrics.counter('process_cpu_seconds_total', 'User and system CPU time spent in seconds.');
   const resident = gauge('process_resident_memory_bytes', 'Resident memory size in bytes.');
   const started = gauge('process_start_time_seconds', 'Start of the process in seconds since the epoch.');
-  const heap = gauge('nodejs_heap_size_used_bytes', 'Used memory of the JavaScript heap.');
-  const external = gauge('nodejs_external_memory_bytes', 'Memory of buffers outside of the heap.');
+  const heapBytes = gauge('nodejs_heap_size_used_bytes', 'Used memory of the JavaScript heap.');
+  const externalBytes = gauge('nodejs_external_memory_bytes', 'Memory of buffers outside of the heap.');
   const lag = metrics.gauge('nodejs_eventloop_lag_seconds', 'Delay of the event loop.', ['quantile']);
   const startedSeconds = Date.now() / 1000 - process.uptime();
   metrics.onCollect((isScrape) => {
@@ -22,8 +22,8 @@ export function processMetrics(metrics: Metrics): { stop(): void } {
     cpu.set({}, (user + system) / 1e6);
     resident.set({}, memory.rss);
     started.set({}, startedSeconds);
-    heap.set({}, memory.heapUsed);
-    external.set({}, memory.external);
+    heapBytes.set({}, memory.heapUsed);
+    externalBytes.set({}, memory.external);
     // Only scrapes start the measurement, because it wakes the process fifty times a second.
     if (!isScrape) return;
     lag.clear();

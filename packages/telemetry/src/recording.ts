@@ -155,9 +155,9 @@ export class RecordingWriter {
   readonly #encoder = new TextEncoder();
   #lastMs = 0;
   #bytes = 0;
-  #entries = 0;
+  #entryCount = 0;
   #omitted = 0;
-  #full = false;
+  #isFull = false;
 
   constructor(
     header: RecordingHeader,
@@ -171,8 +171,8 @@ export class RecordingWriter {
 
   /** Returns false if the entry was omitted, because the recording is full or the line too long. */
   add(entry: RecordingEntry): boolean {
-    const isAdded = !this.#full && this.#tryWriteEntry(entry);
-    if (isAdded) this.#entries += 1;
+    const isAdded = !this.#isFull && this.#tryWriteEntry(entry);
+    if (isAdded) this.#entryCount += 1;
     else this.#omitted += 1;
     return isAdded;
   }
@@ -182,7 +182,7 @@ export class RecordingWriter {
     const bytes = this.#encoder.encode(line).byteLength;
     if (bytes > lineBytesMax) return false;
     if (this.#bytes + bytes + lastNoteBytes > this.#bytesMax) {
-      this.#full = true;
+      this.#isFull = true;
       const note = `the recording is full (${this.#bytesMax} bytes): what came later is not in it`;
       this.#write(lineOf({ t: this.#lastMs, note }));
       return false;
@@ -193,7 +193,7 @@ export class RecordingWriter {
   }
 
   get entries(): number {
-    return this.#entries;
+    return this.#entryCount;
   }
 
   get omitted(): number {
@@ -205,7 +205,7 @@ export class RecordingWriter {
   }
 
   get full(): boolean {
-    return this.#full;
+    return this.#isFull;
   }
 
   #put(line: string): void {
@@ -392,11 +392,11 @@ const faultFields: FieldTypes = {
  * field name, such as '.from: must be a string'.
  */
 const shapes: Readonly<Record<Kind, { readonly wrong: (value: unknown) => string }>> = {
-  message: { wrong: (value) => fieldsError(value, messageFields) },
+  message: { wrong: (value) => validateFields(value, messageFields) },
   status: { wrong: (value) => listError(value, statusFields) },
   raft: { wrong: (value) => listError(value, raftFields) || raftDetailsError(value) },
-  span: { wrong: (value) => fieldsError(value, spanFields) },
-  fault: { wrong: (value) => fieldsError(value, faultFields) },
+  span: { wrong: (value) => validateFields(value, spanFields) },
+  fault: { wrong: (value) => validateFields(value, faultFields) },
   note: { wrong: (value) => (typeof value === 'string' ? '' : ': must be a string') },
 };
 
@@ -408,13 +408,13 @@ function raftDetailsError(members: unknown): string {
     const timerError =
       electionTimer === undefined
         ? ''
-        : fieldsError(electionTimer, { timeoutMs: 'number', leftMs: 'number' });
+        : validateFields(electionTimer, { timeoutMs: 'number', leftMs: 'number' });
     if (timerError !== '') return `[${index}].electionTimer${timerError}`;
   }
   return '';
 }
 
-function fieldsError(value: unknown, fields: FieldTypes): string {
+function validateFields(value: unknown, fields: FieldTypes): string {
   if (!isRecord(value)) return ': must be an object';
   const wrong = Object.entries(fields).find(([name, type]) => !isOfType(value[name], type));
   return wrong === undefined ? '' : `.${wrong[0]}: must be ${wrong[1]}, not ${formatValue(value[wrong[0]])}`;
@@ -423,7 +423,7 @@ function fieldsError(value: unknown, fields: FieldTypes): string {
 function listError(value: unknown, fields: FieldTypes): string {
   if (!Array.isArray(value)) return ': must be a list';
   for (const [index, item] of value.entries()) {
-    const wrong = fieldsError(item, fields);
+    const wrong = validateFields(item, fields);
     if (wrong !== '') return `[${index}]${wrong}`;
   }
   return '';

@@ -73,7 +73,7 @@ export class SavedMessages {
 
   #save(lane: 'elections' | 'lastMessages', record: MessageRecord): void {
     const short = truncateMessage(record);
-    this.#journal.defer(lane, () => JSON.stringify(short), recordBytes + short.key.length);
+    this.#journal.addLazy(lane, () => JSON.stringify(short), recordBytes + short.key.length);
   }
 }
 

@@ -8,10 +8,10 @@
 export type Subject<Type extends string = string> = `${Type}/${string}`;
 
 /** Steps of these kinds have this type of subject, and may have these details but no others. */
-type Variant<Kind extends string, Type extends string, Allowed extends keyof Details = never> = StepBase & {
+type Variant<Kind extends string, Type extends string, Allowed extends keyof StepDetails = never> = StepBase & {
   readonly kind: Kind;
   readonly subject: Subject<Type>;
-} & { readonly [Key in keyof Details]?: (Key extends Allowed ? Details[Key] : never) | undefined };
+} & { readonly [Key in keyof StepDetails]?: (Key extends Allowed ? StepDetails[Key] : never) | undefined };
 
 export type Step =
   | Variant<'command.given' | 'command.mended', 'command', 'group' | 'targets' | 'includesPods'>
@@ -142,7 +142,7 @@ interface StepBase {
 }
 
 /** The fields that only some kinds of steps have. */
-interface Details {
+interface StepDetails {
   /** The end of a step that describes a period. */
   readonly untilMs: number;
   /** The component went down because this machine is down. */
@@ -183,6 +183,6 @@ export function formatSeconds(ms: number): string {
 }
 
 /** Returns the cause for a component that cannot be reached. */
-export function failureOf(instance: string): StepCause {
+export function failureCauseOf(instance: string): StepCause {
   return { kind: 'failure', subject: `component/${instance}` };
 }

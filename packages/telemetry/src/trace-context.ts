@@ -32,32 +32,32 @@ export function parseTraceparent(text: string | undefined): TraceContext | undef
 
 /** Creates an unsampled trace. Its id only connects log lines and messages. */
 export function newTraceparent(random: RandomBytes): Traceparent {
-  return `00-${hex(random.bytes(16))}-${hex(random.bytes(8))}-00`;
+  return `00-${toHex(random.bytes(16))}-${toHex(random.bytes(8))}-00`;
 }
 
 /** Creates a new span of the parent's trace, or a new trace if the parent is invalid. */
 export function childTraceparent(parent: Traceparent | undefined, random: RandomBytes): Traceparent {
   if (parent !== undefined && version00Pattern.test(parent))
-    return `${parent.slice(0, 36)}${hex(random.bytes(8))}${parent.slice(52)}`;
+    return `${parent.slice(0, 36)}${toHex(random.bytes(8))}${parent.slice(52)}`;
   const context = parseTraceparent(parent);
   if (context === undefined) return newTraceparent(random);
-  return `00-${context.traceId}-${hex(random.bytes(8))}-${context.flags}`;
+  return `00-${context.traceId}-${toHex(random.bytes(8))}-${context.flags}`;
 }
 
-const flagsAt = 53;
+const flagsOffset = 53;
 /** The hex digits whose lowest bit, the sampled flag, is set. */
 const sampledDigits = '13579bdf';
 
 /** Checks a single character, so it is cheap. */
 export function isSampled(trace: Traceparent | undefined): trace is Traceparent {
   return (
-    trace !== undefined && trace.length >= flagsAt + 2 && sampledDigits.includes(trace.charAt(flagsAt + 1))
+    trace !== undefined && trace.length >= flagsOffset + 2 && sampledDigits.includes(trace.charAt(flagsOffset + 1))
   );
 }
 
 /** Returns the context with the sampled flag set. */
 export function sampledTraceparent(trace: Traceparent): Traceparent {
-  return `${trace.slice(0, flagsAt)}01`;
+  return `${trace.slice(0, flagsOffset)}01`;
 }
 
 /**
@@ -65,7 +65,7 @@ export function sampledTraceparent(trace: Traceparent): Traceparent {
  * additional random number is needed.
  */
 export function rootTraceparent(random: RandomBytes, ratio: number): Traceparent {
-  const ids = hex(random.bytes(24));
+  const ids = toHex(random.bytes(24));
   const share = Number.parseInt(ids.slice(19, 32), 16) / 16 ** 13;
   return `00-${ids.slice(0, 32)}-${ids.slice(32)}-${share < ratio ? '01' : '00'}`;
 }
@@ -74,7 +74,7 @@ export function traceIdOf(trace: Traceparent | undefined): string | undefined {
   return parseTraceparent(trace)?.traceId;
 }
 
-function hex(bytes: Uint8Array): string {
+function toHex(bytes: Uint8Array): string {
   // Copies the bytes. A view on `bytes.buffer` is slower, because V8 first moves them out of its heap.
   return Buffer.from(bytes).toString('hex');
 }

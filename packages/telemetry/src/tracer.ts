@@ -73,8 +73,8 @@ class RingTracer implements Tracer {
 
   adopt(name: string, kind: SpanKind, traceparent: Traceparent, parent: Traceparent | undefined): Span | undefined {
     if (!isSampled(traceparent)) return undefined;
-    const ended = (span: OpenSpan, error: string) => this.#storeSpan(span, error);
-    return new OpenSpan({ name, kind, traceparent, parent, startMs: this.nowMs(), ended });
+    const onEnd = (span: OpenSpan, error: string) => this.#storeSpan(span, error);
+    return new OpenSpan({ name, kind, traceparent, parent, startMs: this.nowMs(), onEnd });
   }
 
   record(
@@ -88,8 +88,8 @@ class RingTracer implements Tracer {
     const traceparent = childTraceparent(parent, this.#options.world.random);
     const endMs = this.nowMs();
     const startMs = Math.min(endMs, startMonotonicMs + this.#offsetMs);
-    const ended = (span: OpenSpan, error: string) => this.#storeSpan(span, error);
-    const span = new OpenSpan({ name, kind: 'internal', traceparent, parent, startMs, ended });
+    const onEnd = (span: OpenSpan, error: string) => this.#storeSpan(span, error);
+    const span = new OpenSpan({ name, kind: 'internal', traceparent, parent, startMs, onEnd });
     for (const [key, value] of Object.entries(attributes)) span.set(key, value);
     span.end();
   }
@@ -137,7 +137,7 @@ class RingTracer implements Tracer {
 
   #storeSpan(span: OpenSpan, error: string): void {
     const { component, instance } = this.#options;
-    const { name, kind, traceparent, parent, startMs } = span.facts;
+    const { name, kind, traceparent, parent, startMs } = span.fields;
     const record: SpanRecord = {
       traceId: traceparent.slice(3, 35),
       spanId: traceparent.slice(36, 52),
@@ -154,7 +154,7 @@ class RingTracer implements Tracer {
     };
     const bytes = sizeOf(record);
     this.#spans.add(record, bytes);
-    this.#options.journal?.defer('spans', () => JSON.stringify(record), bytes);
+    this.#options.journal?.addLazy('spans', () => JSON.stringify(record), bytes);
     for (const listener of this.#listeners) {
       try {
         listener(record);
@@ -178,25 +178,25 @@ interface SpanFields {
   readonly traceparent: Traceparent;
   readonly parent: Traceparent | undefined;
   readonly startMs: number;
-  readonly ended: (span: OpenSpan, error: string) => void;
+  readonly onEnd: (span: OpenSpan, error: string) => void;
 }
 
 class OpenSpan implements Span {
-  readonly facts: SpanFields;
+  readonly fields: SpanFields;
   readonly attributes: Record<string, AttributeValue> = {};
   readonly links: Traceparent[] = [];
-  #finished = false;
+  #hasEnded = false;
 
-  constructor(facts: SpanFields) {
-    this.facts = facts;
+  constructor(fields: SpanFields) {
+    this.fields = fields;
   }
 
   get traceparent(): Traceparent {
-    return this.facts.traceparent;
+    return this.fields.traceparent;
   }
 
   rename(name: string): void {
-    this.facts.name = shortText(name);
+    this.fields.name = shortText(name);
   }
 
   set(name: string, value: AttributeValue): void {
@@ -208,9 +208,9 @@ class OpenSpan implements Span {
   }
 
   end(error?: unknown): void {
-    if (this.#finished) return;
-    this.#finished = true;
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     const errorMessage = error === undefined ? '' : redactText(messageOf(error));
-    this.facts.ended(this, shortText(errorMessage));
+    this.fields.onEnd(this, shortText(errorMessage));
   }
 }

@@ -109,11 +109,11 @@ t.test('only a listener with wantsContents can read message bodies', async (t) =
 
 t.test('captured bodies are truncated, and writes are still captured after a flood of reads', async (t) => {
   const budget = new ContentBudget();
-  const huge = () => ({ body: Array(99).fill(Array(99).fill('x'.repeat(999))) });
-  const capturedTexts = Array.from({ length: 200 }, () => budget.capture(buildRecord({}), huge));
+  const readHugeBody = () => ({ body: Array(99).fill(Array(99).fill('x'.repeat(999))) });
+  const capturedTexts = Array.from({ length: 200 }, () => budget.capture(buildRecord({}), readHugeBody));
   t.ok(capturedTexts.every(({ length }) => length < 20_000));
   t.match(capturedTexts.at(-1), 'too many messages');
-  t.match(budget.capture(buildRecord({ kind: 'POST' }), huge), /x{300}/);
+  t.match(budget.capture(buildRecord({ kind: 'POST' }), readHugeBody), /x{300}/);
   for (let batch = 0; batch < 3; batch += 1) budget.refill();
   t.equal(
     budget.capture(buildRecord({}), () => JSON.parse(secret)),

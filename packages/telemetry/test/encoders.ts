@@ -5,18 +5,18 @@
 export type Encoder = (text: string) => string;
 
 const codePointOf = (character: string): number => character.codePointAt(0) ?? 0;
-const hex = (code: number, width: number): string => code.toString(16).padStart(width, '0');
+const toHex = (code: number, width: number): string => code.toString(16).padStart(width, '0');
 const latin1: Encoder = (text) => Buffer.from(text).toString('latin1');
 const toBase64: Encoder = (text) => Buffer.from(text).toString('base64');
 const json: Encoder = (text) => JSON.stringify(text).slice(1, -1);
-const unicode: Encoder = (text) => text.replace(/./gs, (unit) => `\\u${hex(codePointOf(unit), 4)}`);
+const unicode: Encoder = (text) => text.replace(/./gs, (unit) => `\\u${toHex(codePointOf(unit), 4)}`);
 const escapeAsciiJson: Encoder = (text) => json(text).replace(/[^ -~]/g, unicode);
 const percent: Encoder = (text) => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&');
 const url =
   (unsafe: RegExp, space = '%20'): Encoder =>
   (text) =>
     text.replace(unsafe, (character) => (character === ' ' ? space : percent(character)));
-const entities: Readonly<Record<string, string>> = {
+const htmlEntities: Readonly<Record<string, string>> = {
   '&': 'amp',
   '<': 'lt',
   '>': 'gt',
@@ -30,8 +30,8 @@ const pythonAscii: Encoder = (text) =>
     .replaceAll('\t', '\\t')
     .replace(/[^ -~]/gu, (character) => {
       const code = codePointOf(character);
-      if (code > 0xffff) return `\\U${hex(code, 8)}`;
-      return code > 0xff ? unicode(character) : `\\x${hex(code, 2)}`;
+      if (code > 0xffff) return `\\U${toHex(code, 8)}`;
+      return code > 0xff ? unicode(character) : `\\x${toHex(code, 2)}`;
     });
 
 export const escapingEncoders: Readonly<Record<string, Encoder>> = {
@@ -44,20 +44,20 @@ export const escapingEncoders: Readonly<Record<string, Encoder>> = {
   'python json.dumps': escapeAsciiJson,
   'python ascii': pythonAscii,
   'python bytes': (text) => pythonAscii(latin1(text)),
-  'python html.escape': (text) => text.replace(/[&<>"']/g, (character) => `&${entities[character]};`),
+  'python html.escape': (text) => text.replace(/[&<>"']/g, (character) => `&${htmlEntities[character]};`),
   'python shlex.quote': (text) => text.replaceAll("'", `'"'"'`),
   'java URLEncoder': url(/[^\w.*-]/gu, '+'),
   'java Properties': (text) =>
     text
       .replace(/[\\=:#!]/g, '\\$&')
       .replaceAll('\t', '\\t')
-      .replace(/[^ -~]/g, (unit) => `\\u${hex(codePointOf(unit), 4).toUpperCase()}`),
+      .replace(/[^ -~]/g, (unit) => `\\u${toHex(codePointOf(unit), 4).toUpperCase()}`),
   'java US_ASCII': (text) => text.replace(/\P{ASCII}/gu, '?'),
   'perl Data::Dumper': (text) =>
     text
       .replace(/[\\"$@]/g, '\\$&')
       .replaceAll('\t', '\\t')
-      .replace(/[^ -~]/gu, (character) => `\\x{${hex(codePointOf(character), 1)}}`),
+      .replace(/[^ -~]/gu, (character) => `\\x{${toHex(codePointOf(character), 1)}}`),
   'perl quotemeta': (text) => latin1(text).replace(/\W/g, '\\$&'),
   'go json.Marshal': (text) => json(text).replace(/[<>&]/g, unicode),
   'php json_encode': (text) => escapeAsciiJson(text).replaceAll('/', '\\/'),
@@ -80,7 +80,7 @@ export const characterEncoders: readonly Encoder[] = [
   percent,
   (character) => percent(character).toLowerCase(),
   unicode,
-  (character) => `\\u{${hex(codePointOf(character), 1).toUpperCase()}}`,
+  (character) => `\\u{${toHex(codePointOf(character), 1).toUpperCase()}}`,
   (character) => `&#${codePointOf(character)};`,
   (character) =>
     Array.from(Buffer.from(character), (byte) => `\\${byte.toString(8).padStart(3, '0')}`).join(''),

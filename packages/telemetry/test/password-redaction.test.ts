@@ -27,11 +27,11 @@ function assertMasked(t: Test, print: (password: string, choose: Choose) => read
   t.strictSame(failures.slice(0, 5), []);
 }
 
-const escaping = Object.values(escapingEncoders);
+const allEscapingEncoders = Object.values(escapingEncoders);
 const allBlockEncoders = Object.values(blockEncoders);
 
 t.test('a password is masked after the encoders of common languages', async (t) => {
-  assertMasked(t, (password) => [password, ...[...escaping, ...allBlockEncoders].map((encode) => encode(password))]);
+  assertMasked(t, (password) => [password, ...[...allEscapingEncoders, ...allBlockEncoders].map((encode) => encode(password))]);
 });
 
 t.test('a password is masked in any mix of escaped and literal characters', async (t) => {
@@ -43,8 +43,8 @@ t.test('a password is masked in any mix of escaped and literal characters', asyn
 t.test('a password is masked inside nested encodings', async (t) => {
   const outer: Encoder[] = [encodeURIComponent, (text) => JSON.stringify(text).slice(1, -1)];
   assertMasked(t, (password, choose) => [
-    choose(outer)(choose(outer)(choose(escaping)(password))),
-    choose(outer)(choose(allBlockEncoders)(choose(escaping)(password))),
+    choose(outer)(choose(outer)(choose(allEscapingEncoders)(password))),
+    choose(outer)(choose(allBlockEncoders)(choose(allEscapingEncoders)(password))),
   ]);
 });
 
@@ -62,7 +62,7 @@ t.test('a truncated password is masked', async (t) => {
     const length = choose([4, 5, 7, 9]);
     const middle = characters.length > 10 ? characters.slice(2, 10) : characters;
     return [characters.slice(0, length), characters.slice(-length), middle].map((part) =>
-      choose([...escaping, ...allBlockEncoders])(part.join('')),
+      choose([...allEscapingEncoders, ...allBlockEncoders])(part.join('')),
     );
   });
 });

@@ -4,7 +4,7 @@ import t from 'tap';
 import {
   childTraceparent,
   createTracer,
-  exportSettings,
+  readExportSettings,
   exportSpans,
   isSampled,
   joinTrace,
@@ -41,8 +41,8 @@ t.test('new traces are sampled by ratio, based on their ids', async (t) => {
   };
   t.equal(sampledFraction(0), 0);
   t.equal(sampledFraction(1), 1);
-  const half = sampledFraction(0.5);
-  t.ok(half > 0.4 && half < 0.6, `${half} of 0.5`);
+  const measuredFraction = sampledFraction(0.5);
+  t.ok(measuredFraction > 0.4 && measuredFraction < 0.6, `${measuredFraction} of 0.5`);
   const fixedRandom = { bytes: (length: number) => new Uint8Array(length).fill(7) };
   t.equal(
     rootTraceparent(fixedRandom, 0.5),
@@ -79,13 +79,13 @@ t.test('spans keep cause, times, attributes, links and errors', async (t) => {
     ['work done', 'disk', 'request'],
     'each span once, in the order in which they ended',
   );
-  const [work, disk, request] = spans;
+  const [work, diskSpan, request] = spans;
   t.equal(work?.error, 'it broke');
   t.equal(work?.parentSpanId, root.slice(36, 52));
   t.equal(String(work?.attributes['url.path']).length, 512, 'texts are bounded');
   t.equal(work?.links.length, 32, 'links are bounded');
   t.equal(request?.parentSpanId, '');
-  t.ok((disk?.endMs ?? 0) - (disk?.startMs ?? 0) >= 9);
+  t.ok((diskSpan?.endMs ?? 0) - (diskSpan?.startMs ?? 0) >= 9);
   t.strictSame(tracer.spans('0'.repeat(32)), []);
 });
 
@@ -167,7 +167,7 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
   const metrics = new Metrics();
   const headers = 'x-api-key=a=b%2C c, authorization=Bearer%20secret,no value,b\u00fcro=1';
   const env = { OTEL_EXPORTER_OTLP_ENDPOINT: endpoint, OTEL_EXPORTER_OTLP_HEADERS: headers };
-  const settings = exportSettings('traces', env, log);
+  const settings = readExportSettings('traces', env, log);
   if (settings === undefined) throw new Error('the export is off');
   const exporter = exportSpans({ ...settings, tracer, log, metrics });
   const root = rootTraceparent(world.random, 1);
@@ -183,18 +183,18 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
   const sent = JSON.parse((bodies[0] ?? '').slice('/v1/traces '.length));
   const [resource] = sent.resourceSpans;
   t.match(JSON.stringify(resource.resource), '"service.name","value":{"stringValue":"tester"}');
-  const [got] = resource.scopeSpans[0].spans;
-  t.match(got, { traceId: root.slice(3, 35), spanId: root.slice(36, 52), kind: 2, status: { code: 2 } });
-  t.match(got.startTimeUnixNano, /^\d{19}$/);
-  t.match(JSON.stringify(got.attributes), '{"intValue":"500"}');
-  t.match(JSON.stringify(got.attributes), '{"doubleValue":1.5}');
-  t.equal(got.links[0].spanId, root.slice(36, 52));
+  const [exportedSpan] = resource.scopeSpans[0].spans;
+  t.match(exportedSpan, { traceId: root.slice(3, 35), spanId: root.slice(36, 52), kind: 2, status: { code: 2 } });
+  t.match(exportedSpan.startTimeUnixNano, /^\d{19}$/);
+  t.match(JSON.stringify(exportedSpan.attributes), '{"intValue":"500"}');
+  t.match(JSON.stringify(exportedSpan.attributes), '{"doubleValue":1.5}');
+  t.equal(exportedSpan.links[0].spanId, root.slice(36, 52));
 
   statusCode = 503;
-  const failing = exportSpans({ ...settings, tracer, log, metrics });
+  const failingExporter = exportSpans({ ...settings, tracer, log, metrics });
   tracer.adopt('GET', 'server', root, undefined)?.end();
-  await failing.stop();
-  t.equal(failing.dropped, 1);
+  await failingExporter.stop();
+  t.equal(failingExporter.dropped, 1);
   t.match(metrics.text(), /^otel_sdk_exporter_span_exported_total\{error_type=""\} 1$/m);
   t.match(metrics.text(), /^otel_sdk_exporter_span_exported_total\{error_type="not_taken"\} 1$/m);
 
@@ -211,7 +211,7 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
 t.test("OpenTelemetry's variables select the endpoint of traces, or turn the export off", async (t) => {
   const { log } = silentTelemetry(world, 'tester', 'tester-0');
   const variables = { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://collector/spans' };
-  const url = (env: Record<string, string>) => exportSettings('traces', env, log)?.url;
+  const url = (env: Record<string, string>) => readExportSettings('traces', env, log)?.url;
   t.equal(url({}), undefined);
   t.equal(url({ ...variables, OTEL_EXPORTER_OTLP_ENDPOINT: 'http://other' }), 'http://collector/spans');
   t.equal(url({ ...variables, OTEL_TRACES_EXPORTER: 'none' }), undefined);

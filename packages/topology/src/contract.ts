@@ -2,7 +2,7 @@
  * Everything that the rest of kubelab knows about a kind of component. README.md lists what is derived from
  * each field.
  */
-export interface Description<Kind extends string = string> {
+export interface ComponentDescription<Kind extends string = string> {
   /**
    * The component's type, such as "scheduler". It also names the program, `dist/KIND.mjs`, and prefixes the
    * instance names.
@@ -19,7 +19,7 @@ export interface Description<Kind extends string = string> {
   /** Replaces `kind` in the names of instances. */
   readonly instancePrefix?: string;
   /** Only one instance is active at a time. Faults can name it as `active KIND`. */
-  readonly elected?: true;
+  readonly usesLeaderElection?: true;
   /**
    * The component monitors or heals other components. Faults for `*` leave it out, and its links have no
    * faults.

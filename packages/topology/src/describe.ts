@@ -1,10 +1,10 @@
-import type { Description, Peer } from './contract.js';
+import type { ComponentDescription, Peer } from './contract.js';
 
 /**
  * Declares a kind of component (see the components folder). It only type-checks the description and preserves
  * `kind` as a literal type.
  */
-export function describe<const Kind extends string>(description: Description<Kind>): Description<Kind> {
+export function defineComponent<const Kind extends string>(description: ComponentDescription<Kind>): ComponentDescription<Kind> {
   return description;
 }
 

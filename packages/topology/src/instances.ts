@@ -1,4 +1,4 @@
-import type { Description, Port, Topology } from './contract.js';
+import type { ComponentDescription, Port, Topology } from './contract.js';
 import { type ComponentKind, descriptions } from './kinds.js';
 
 /** One process or container of a cluster. */
@@ -6,16 +6,16 @@ export interface Instance {
   readonly name: string;
   /** The number at the end of its name. */
   readonly index: number;
-  readonly description: Description<ComponentKind>;
+  readonly description: ComponentDescription<ComponentKind>;
 }
 
-const prefixOf = ({ kind, instancePrefix }: Description) => instancePrefix ?? kind;
+const prefixOf = ({ kind, instancePrefix }: ComponentDescription) => instancePrefix ?? kind;
 
-export const nameOf = (description: Description, index: number): string =>
+export const nameOf = (description: ComponentDescription, index: number): string =>
   `${prefixOf(description)}-${index}`;
 
 /** Returns the numbers that the instances of a kind have, in ascending order. */
-export function instanceNumbersOf(topology: Topology, description: Description): readonly number[] {
+export function instanceNumbersOf(topology: Topology, description: ComponentDescription): readonly number[] {
   const explicitNumbers = topology.numbers?.[description.kind];
   if (explicitNumbers !== undefined) return explicitNumbers;
   const upTo = (count: number, first: number) => Array.from({ length: count }, (_, at) => first + at);
@@ -65,7 +65,7 @@ export function machineOf({ index, description }: Instance): number | undefined 
 }
 
 /** Throws if the component has no such port. */
-export function portOf({ kind, ports }: Description, name: string): Port {
+export function portOf({ kind, ports }: ComponentDescription, name: string): Port {
   const port = ports[name];
   if (port === undefined) throw new Error(`${kind} has no port '${name}'`);
   return port;

@@ -12,7 +12,7 @@ import { kubeProxy } from './components/kube-proxy.js';
 import { kubelet } from './components/kubelet.js';
 import { loadBalancer } from './components/load-balancer.js';
 import { scheduler } from './components/scheduler.js';
-import type { Description } from './contract.js';
+import type { ComponentDescription } from './contract.js';
 
 const listed = [
   etcdRaft,
@@ -34,19 +34,19 @@ const listed = [
 export type ComponentKind = (typeof listed)[number]['kind'];
 
 /** All kinds of components, in the order of `kubelab status`. A kind comes after those that it waits for. */
-export const descriptions: readonly Description<ComponentKind>[] = listed;
+export const descriptions: readonly ComponentDescription<ComponentKind>[] = listed;
 
 export const componentKinds: readonly ComponentKind[] = descriptions.map(({ kind }) => kind);
 
 /** Throws if there is no such kind. */
-export function descriptionOf(kind: string): Description<ComponentKind> {
+export function descriptionOf(kind: string): ComponentDescription<ComponentKind> {
   const matchingDescription = descriptions.find((description) => description.kind === kind);
   if (matchingDescription === undefined) throw new Error(`unknown component kind '${kind}'`);
   return matchingDescription;
 }
 
 /** Returns the other kinds that a component needs before it can be ready. */
-export function dependenciesOf({ kind, calledKinds, waitsFor = [] }: Description): string[] {
+export function dependenciesOf({ kind, calledKinds, waitsFor = [] }: ComponentDescription): string[] {
   return [...calledKinds, ...waitsFor].filter((other) => other !== kind);
 }
 

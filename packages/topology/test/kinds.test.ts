@@ -22,21 +22,21 @@ const largest: Topology = {
   nodePorts: { first: 30_080, last: 30_099 },
 };
 const instances = instancesOf(largest);
-const duplicates = (items: readonly unknown[]) => items.filter((item, position) => items.indexOf(item) !== position);
+const findDuplicates = (items: readonly unknown[]) => items.filter((item, position) => items.indexOf(item) !== position);
 
 t.test('no two ports on 127.0.0.1 have the same number', async (t) => {
   const supervisor = 52;
   const portNumbers = instances.flatMap((instance) =>
     Object.keys(instance.description.ports).map((name) => localPort(instance, name, 0)),
   );
-  t.strictSame(duplicates([...portNumbers, supervisor]), []);
+  t.strictSame(findDuplicates([...portNumbers, supervisor]), []);
 });
 
 t.test('container addresses are unique, and containers that share a node use different ports', async (t) => {
   const addresses = instances.flatMap(({ index, description: { container } }) =>
     container.address === 'machine' ? [] : [container.address + index],
   );
-  t.strictSame(duplicates(addresses), []);
+  t.strictSame(findDuplicates(addresses), []);
   t.ok(
     Math.min(...addresses) >= 10 && Math.max(...addresses) <= 100,
     'the addresses outside of 10 to 100 are reserved for Docker and the machines',
@@ -44,14 +44,14 @@ t.test('container addresses are unique, and containers that share a node use dif
   const ports = instances
     .filter((instance) => machineOf(instance) === 1)
     .flatMap(({ description }) => Object.values(description.ports).map(({ container }) => container));
-  t.strictSame(duplicates(ports), []);
+  t.strictSame(findDuplicates(ports), []);
 });
 
 t.test('a kind only waits for kinds that are listed before it', async (t) => {
   for (const [position, description] of descriptions.entries()) {
-    const earlier: string[] = descriptions.slice(0, position).map(({ kind }) => kind);
+    const earlierKinds: string[] = descriptions.slice(0, position).map(({ kind }) => kind);
     t.strictSame(
-      dependenciesOf(description).filter((kind) => !earlier.includes(kind)),
+      dependenciesOf(description).filter((kind) => !earlierKinds.includes(kind)),
       [],
       description.kind,
     );

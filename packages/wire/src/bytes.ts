@@ -75,9 +75,9 @@ export class ByteWriter {
   #reserve(extraBytes: number): void {
     const needed = this.#length + extraBytes;
     if (needed <= this.#buffer.byteLength) return;
-    const grown = Buffer.allocUnsafe(Math.max(needed + headroomBytes, 2 * this.#buffer.byteLength));
-    grown.set(this.#buffer.subarray(0, this.#length));
-    this.#buffer = grown;
+    const newBuffer = Buffer.allocUnsafe(Math.max(needed + headroomBytes, 2 * this.#buffer.byteLength));
+    newBuffer.set(this.#buffer.subarray(0, this.#length));
+    this.#buffer = newBuffer;
   }
 }
 
@@ -99,7 +99,7 @@ export class ByteReader {
   }
 
   /** Creates the error that is thrown for invalid input. */
-  protected error(message: string): Error {
+  protected createError(message: string): Error {
     return new BytesError(message);
   }
 
@@ -113,7 +113,7 @@ export class ByteReader {
 
   u8(): number {
     const value = this.offset < this.end ? this.buffer[this.offset] : undefined;
-    if (value === undefined) throw this.error('unexpected end');
+    if (value === undefined) throw this.createError('unexpected end');
     this.offset += 1;
     return value;
   }
@@ -126,9 +126,9 @@ export class ByteReader {
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) break;
       scale *= 0x80;
-      if (scale > 2 ** 53) throw this.error('number too large');
+      if (scale > 2 ** 53) throw this.createError('number too large');
     }
-    if (!Number.isSafeInteger(value)) throw this.error('number too large');
+    if (!Number.isSafeInteger(value)) throw this.createError('number too large');
     return value;
   }
 
@@ -147,7 +147,7 @@ export class ByteReader {
 
   /** Called by int() for numbers beyond ±2^53. */
   protected tooLarge(_value: number): number {
-    throw this.error('number too large');
+    throw this.createError('number too large');
   }
 
   bigUint(): bigint {
@@ -157,7 +157,7 @@ export class ByteReader {
     for (let shift = 7n; ; shift += 7n) {
       const byte = this.u8();
       value |= BigInt(byte & 0x7f) << shift;
-      if (value > maxUint64 || shift > 63n) throw this.error('number too large');
+      if (value > maxUint64 || shift > 63n) throw this.createError('number too large');
       if (byte < 0x80) return value;
     }
   }
@@ -165,7 +165,7 @@ export class ByteReader {
   /** Reads a byte of flags. Throws if a bit outside `allowedBits` is set. */
   flags(allowedBits: number): number {
     const bits = this.u8();
-    if ((bits & ~allowedBits) !== 0) throw this.error(`unknown flags: ${bits}`);
+    if ((bits & ~allowedBits) !== 0) throw this.createError(`unknown flags: ${bits}`);
     return bits;
   }
 
@@ -182,7 +182,7 @@ export class ByteReader {
 
   /** Skips `length` bytes. */
   skipBytes(length: number): void {
-    if (!(length <= this.end - this.offset)) throw this.error('unexpected end');
+    if (!(length <= this.end - this.offset)) throw this.createError('unexpected end');
     this.offset += length;
   }
 
@@ -205,7 +205,7 @@ export class ByteReader {
    */
   count(): number {
     const count = this.uint();
-    if (count > this.end - this.offset) throw this.error('more items than bytes');
+    if (count > this.end - this.offset) throw this.createError('more items than bytes');
     return count;
   }
 }

@@ -47,7 +47,7 @@ export function onChange<T>(value: MayChange<T>, listener: (value: T) => void): 
  * Returns the converted value of `source`, which is updated whenever the source changes. If `convert` throws
  * during an update, the result is unchanged and the source's set() throws.
  */
-export function derived<T, U>(source: MayChange<T>, convert: (value: T) => U): MayChange<U> {
+export function mapLiveValue<T, U>(source: MayChange<T>, convert: (value: T) => U): MayChange<U> {
   if (!(source instanceof LiveValue)) return convert(source);
   const result = new LiveValue(convert(source.current));
   source.onChange((value) => result.set(convert(value)));

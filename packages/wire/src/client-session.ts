@@ -35,7 +35,7 @@ export function failPending(pending: PendingRequest | PendingStream, error: Wire
 export interface ClientSessionHandlers {
   opened(): void;
   /** The server accepts no new requests, but still answers those in progress. */
-  goAway(): void;
+  onGoAway(): void;
   onClose(reason: string, wasAbrupt: boolean): void;
 }
 
@@ -62,7 +62,7 @@ export class ClientSession {
     this.#handlers = handlers;
     this.#session = new Session(context, connection, options.to, {
       opened: () => handlers.opened(),
-      frame: (frame) => this.#onFrame(frame),
+      onFrame: (frame) => this.#onFrame(frame),
       onClose: (reason, wasAbrupt) => this.#onClosed(reason, wasAbrupt),
       sweep: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => ('method' in frame ? options.reveal?.(frame.method, frame.message) : undefined),
@@ -119,9 +119,9 @@ export class ClientSession {
       if ('end' in pending) {
         this.#streams.set(id, pending);
         this.#session.send({ type: 'streamOpen', ...frameFields }, label);
-        const describe = (sent: Message, trace: string | undefined) =>
+        const labelMessage = (sent: Message, trace: string | undefined) =>
           labelOf(this.#describe, method, sent, trace);
-        pending.end.attach(streamPort(this.#session, id, describe));
+        pending.end.attach(streamPort(this.#session, id, labelMessage));
       } else {
         this.#requests.set(id, pending);
         this.#session.send({ type: 'request', ...frameFields }, label);
@@ -139,7 +139,7 @@ export class ClientSession {
     return this.#sendsDatagrams ? limits.datagramQuietMs : limits.idleQuietMs;
   }
 
-  datagram(method: string, message: Message, trace: string | undefined): void {
+  sendDatagram(method: string, message: Message, trace: string | undefined): void {
     if (!this.#sendsDatagrams) {
       this.#sendsDatagrams = true;
       // Trigger a keep-alive check. Otherwise a dead server would be noticed only after the longer timeout
@@ -201,7 +201,7 @@ export class ClientSession {
         this.#streams.get(frame.id)?.end.receiveGrant(frame.bytes);
         break;
       case 'goAway':
-        this.#handlers.goAway();
+        this.#handlers.onGoAway();
         break;
       default:
         throw new ProtocolError(`a server does not send ${frame.type}`);

@@ -51,7 +51,7 @@ class Client implements WireClient {
    * that only complete their requests.
    */
   readonly #openSessions = new Set<ClientSession>();
-  #dialing: AbortController | undefined;
+  #dialController: AbortController | undefined;
   #redialTimer: Timer | undefined;
   #backoffFailures = 0;
   #dialFailures = 0;
@@ -98,7 +98,7 @@ class Client implements WireClient {
   redial(): void {
     if (this.#redialTimer === undefined) return;
     this.dialError = undefined;
-    this.#dialSoon(0);
+    this.#scheduleDial(0);
   }
 
   request(method: string, message: Message, options: CallOptions = {}): Promise<Message> {
@@ -107,7 +107,7 @@ class Client implements WireClient {
       const admissionError = this.#admissionError(signal);
       if (admissionError !== undefined) return reject(admissionError);
       const label = labelOf(this.#options.describe, method, message, trace);
-      const deadlineAtMs = this.#deadline(options);
+      const deadlineAtMs = this.#deadlineAtMs(options);
       const pending: PendingRequest = {
         method,
         message,
@@ -130,7 +130,7 @@ class Client implements WireClient {
       pending.sentOn?.session.forgetStream(pending.sentOn.id);
     });
     const label = labelOf(this.#options.describe, method, message, trace);
-    const deadlineAtMs = this.#deadline(options);
+    const deadlineAtMs = this.#deadlineAtMs(options);
     const pending: PendingStream = { method, message, label, deadlineAtMs, sentOn: undefined, end };
     const admissionError = this.#admissionError(signal);
     if (admissionError !== undefined) end.failLocally(admissionError);
@@ -141,14 +141,14 @@ class Client implements WireClient {
     return end;
   }
 
-  datagram(
+  sendDatagram(
     method: string,
     message: Message,
     options: { readonly trace?: CallOptions['trace'] } = {},
   ): boolean {
     const session = this.#session;
     if (session === undefined || session.bufferedBytes > limits.datagramBufferBytesMax) return false;
-    session.datagram(method, message, options.trace);
+    session.sendDatagram(method, message, options.trace);
     return true;
   }
 
@@ -157,7 +157,7 @@ class Client implements WireClient {
     this.#stopFollowing();
     this.#redialTimer?.cancel();
     this.#queueSweepTimer?.cancel();
-    this.#dialing?.abort();
+    this.#dialController?.abort();
     const closedError = new WireError('canceled', 'the client was closed');
     for (const pending of this.#queuedCalls) failPending(pending, closedError);
     this.#queuedCalls.clear();
@@ -174,7 +174,7 @@ class Client implements WireClient {
     return new WireError('resourceExhausted', text, { retryable: true });
   }
 
-  #deadline(options: CallOptions): number {
+  #deadlineAtMs(options: CallOptions): number {
     return this.#context.world.clock.monotonicMs() + (options.deadlineMs ?? limits.requestDeadlineMs);
   }
 
@@ -224,7 +224,7 @@ class Client implements WireClient {
     if (address === undefined || this.#closed) return;
     this.#nextAddress = (this.#nextAddress + 1) % addresses.length;
     const controller = new AbortController();
-    this.#dialing = controller;
+    this.#dialController = controller;
     try {
       const { world } = this.#context;
       const options = {
@@ -247,7 +247,7 @@ class Client implements WireClient {
       if (error.code === 'refused' || this.#closedAbruptly)
         this.#options.onRefused?.(machine, error.code === 'timeout');
     } finally {
-      this.#dialing = undefined;
+      this.#dialController = undefined;
     }
   }
 
@@ -258,7 +258,7 @@ class Client implements WireClient {
     this.#lastFailure = reason;
     this.#backoffFailures += 1;
     this.#dialFailures += 1;
-    this.#dialSoon(this.#backoffFailures % this.#attemptsPerRound === 0 ? this.#backoffMs(wasRefused) : 0);
+    this.#scheduleDial(this.#backoffFailures % this.#attemptsPerRound === 0 ? this.#backoffMs(wasRefused) : 0);
   }
 
   #backoffMs(wasRefused: boolean): number {
@@ -269,7 +269,7 @@ class Client implements WireClient {
     return this.#context.world.random.next() * ceilingMs;
   }
 
-  #dialSoon(delayMs: number): void {
+  #scheduleDial(delayMs: number): void {
     if (this.#closed) return;
     this.#redialTimer?.cancel();
     this.#redialTimer = this.#context.world.timers.setTimeout(() => {
@@ -282,10 +282,10 @@ class Client implements WireClient {
     const openedAtMs = this.#context.world.clock.monotonicMs();
     const session: ClientSession = new ClientSession(this.#context, connection, this.#options, {
       opened: () => this.#opened(session),
-      goAway: () => this.#onGoAway(session),
+      onGoAway: () => this.#onGoAway(session),
       onClose: (reason, wasAbrupt) => {
         this.#closedAbruptly = wasAbrupt;
-        this.#disconnected(session, reason, openedAtMs);
+        this.#onDisconnected(session, reason, openedAtMs);
       },
     });
     this.#openSessions.add(session);
@@ -322,7 +322,7 @@ class Client implements WireClient {
   #onAddressesChanged(): void {
     const isWaitingToDial = this.#redialTimer !== undefined || this.#address === undefined;
     if (this.#session !== undefined && !this.#isListed()) this.#leaveUnlisted(this.#session);
-    else if (isWaitingToDial) this.#dialSoon(0);
+    else if (isWaitingToDial) this.#scheduleDial(0);
   }
 
   /**
@@ -334,7 +334,7 @@ class Client implements WireClient {
     this.#session = undefined;
     this.#lastFailure = text;
     this.#nextAddress = this.#context.world.random.int(this.#attemptsPerRound);
-    this.#dialSoon(0);
+    this.#scheduleDial(0);
     session.retire();
     session.failStreams(new WireError('unavailable', text, { retryable: true }));
   }
@@ -348,7 +348,7 @@ class Client implements WireClient {
     session.retire();
   }
 
-  #disconnected(session: ClientSession, reason: string, openedAtMs: number): void {
+  #onDisconnected(session: ClientSession, reason: string, openedAtMs: number): void {
     this.#openSessions.delete(session);
     const wasRetired = this.#session !== session && session.retiring;
     if (this.#session === session) {
@@ -365,7 +365,7 @@ class Client implements WireClient {
     }
     this.#lastFailure = reason;
     this.#backoffFailures = 0;
-    this.#dialSoon(0);
+    this.#scheduleDial(0);
   }
 
   /** Without a connection, requests whose deadline has passed fail. They were certainly not sent. */

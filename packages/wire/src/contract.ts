@@ -177,7 +177,7 @@ export interface DialOptions {
   /** Called after each connection, once the server has introduced itself. */
   readonly opened?: (() => void) | undefined;
   /** Called when the connection for new requests is lost, unless this side closed it. */
-  readonly lost?: ((server: string, how: ConnectionLoss) => void) | undefined;
+  readonly lost?: ((server: string, lossReason: ConnectionLoss) => void) | undefined;
   /** Called when a connection has closed, for any reason. */
   readonly onClose?: (() => void) | undefined;
 }
@@ -216,7 +216,7 @@ export interface WireClient {
    * Sends best-effort: the datagram is dropped if there is no connection, or if more than 4 MiB wait to be
    * sent. Returns whether it was passed to the connection.
    */
-  datagram(method: string, message: Message, options?: { readonly trace?: Traceparent | undefined }): boolean;
+  sendDatagram(method: string, message: Message, options?: { readonly trace?: Traceparent | undefined }): boolean;
   close(): Promise<void>;
 }
 
@@ -286,7 +286,7 @@ export interface Links {
   /** Whether the link to `to` has any fault, for any kind of message. */
   isFaulty(to: string): boolean;
   /** The combined fault for a message of this kind. */
-  fault(to: string, kind: string): LinkFault | undefined;
+  faultFor(to: string, kind: string): LinkFault | undefined;
 }
 
 export type { MessageCollector };

@@ -1,4 +1,4 @@
-import { failureOf, type Subject, formatSeconds, type Telemetry } from '@kubelab/telemetry';
+import { failureCauseOf, type Subject, formatSeconds, type Telemetry } from '@kubelab/telemetry';
 import type { ConnectionLoss } from './contract.js';
 import { limits } from './limits.js';
 
@@ -25,9 +25,9 @@ export class FailoverSteps {
     this.#isUrgent = isUrgent;
   }
 
-  lost(server: string, how: ConnectionLoss): void {
+  lost(server: string, loss: ConnectionLoss): void {
     if (this.#lostServer === server) return;
-    this.#lostServer = how === 'silent' && !this.#isUrgent ? undefined : server;
+    this.#lostServer = loss === 'silent' && !this.#isUrgent ? undefined : server;
     const value = formatSeconds(limits.quietMs + limits.silenceMaxMs);
     const kubernetes = '45 s in client-go, 40 s for connections to etcd';
     this.#telemetry.tracer.recordStep({
@@ -35,10 +35,10 @@ export class FailoverSteps {
       subject: this.#subject,
       // The etcd client fails over long before it closes an unresponsive connection, so its step only says
       // that the old connection closed.
-      text: `${how === 'silent' && !this.#isUrgent ? 'closes its old connection to' : 'loses'} ${server}: ${reasons[how]}`,
-      causes: [{ ...failureOf(server), inferred: how === 'silent' ? true : undefined }],
+      text: `${loss === 'silent' && !this.#isUrgent ? 'closes its old connection to' : 'loses'} ${server}: ${reasons[loss]}`,
+      causes: [{ ...failureCauseOf(server), inferred: loss === 'silent' ? true : undefined }],
       wait:
-        how === 'silent'
+        loss === 'silent'
           ? { setting: 'the fixed limit for silent connections', value, kubernetes, since: 'the last answer' }
           : undefined,
       endsHere: this.#isUrgent ? undefined : true,

@@ -281,7 +281,7 @@ export function* decodeFrames(data: Uint8Array): Generator<ReceivedFrame, void, 
     const end = offset + 4 + buffer.readUInt32LE(offset);
     if (end > buffer.byteLength || end < offset + 5)
       throw new ProtocolError('a frame that does not match its length field');
-    latest = new FrameReader(buffer, offset + 4, end).frame(latest);
+    latest = new FrameReader(buffer, offset + 4, end).readFrame(latest);
     yield { frame: latest, bytes: end - offset };
     offset = end;
   }
@@ -289,12 +289,12 @@ export function* decodeFrames(data: Uint8Array): Generator<ReceivedFrame, void, 
 
 /** Decodes one frame and checks each field. */
 class FrameReader extends ByteReader {
-  protected override error(message: string): ProtocolError {
+  protected override createError(message: string): ProtocolError {
     return new ProtocolError(`invalid frame: ${message}`);
   }
 
   /** `previousFrame`: the previous frame of the same message. */
-  frame(previousFrame: Frame | undefined): Frame {
+  readFrame(previousFrame: Frame | undefined): Frame {
     const code = this.u8();
     if (code === repeatCode) return this.#repeated(previousFrame);
     const type = types[code];

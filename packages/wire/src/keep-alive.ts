@@ -47,7 +47,7 @@ export class KeepAlive {
   }
 
   start(): void {
-    this.heard();
+    this.recordActivity();
     this.#scheduleCheck(this.#alignDelay(this.#handlers.quietMs()));
   }
 
@@ -56,7 +56,7 @@ export class KeepAlive {
   }
 
   /** Call this when any message arrives from the peer. */
-  heard(): void {
+  recordActivity(): void {
     this.#lastReceivedAtMs = this.#world.clock.monotonicMs();
     this.#missedChecks = undefined;
     this.#expectingSinceMs = undefined;

@@ -21,14 +21,14 @@ export interface FrameInfo {
    */
   readonly nature: 'datagram' | 'single' | 'ordered';
   /** The ID of the exchange (a request or a stream) that the frame belongs to. */
-  readonly exchange: number | undefined;
+  readonly exchangeId: number | undefined;
 }
 
 interface DelayedFrame {
   readonly parts: readonly Uint8Array[];
   readonly bytes: number;
   readonly releaseAtMs: number;
-  readonly exchange: number | undefined;
+  readonly exchangeId: number | undefined;
   /** Delayed by a fault of certain kinds of messages, so only frames of the same exchange wait behind it. */
   readonly delaysOnlyItsExchange: boolean;
 }
@@ -44,7 +44,7 @@ export class LinkSender {
   readonly #links: Links;
   readonly #connection: Connection;
   /** Sorted by the time when they are due, then by the order of arrival. */
-  #delayed: DelayedFrame[] = [];
+  #delayedFrames: DelayedFrame[] = [];
   #delayedBytes = 0;
   /** When a slow link has transmitted everything so far. */
   #linkFreeAtMs = 0;
@@ -67,22 +67,22 @@ export class LinkSender {
    * directly without changing their order.
    */
   isClear(to: string): boolean {
-    return !this.#isDroppingAll && this.#delayed.length === 0 && !this.#links.isFaulty(to);
+    return !this.#isDroppingAll && this.#delayedFrames.length === 0 && !this.#links.isFaulty(to);
   }
 
   send(parts: readonly Uint8Array[], info: FrameInfo): void {
-    const fault = this.#links.fault(info.to, info.kind);
+    const fault = this.#links.faultFor(info.to, info.kind);
     if (this.#isDroppingAll) return;
     if (fault?.blocked === true) this.#block(fault, info);
     else if (info.nature === 'datagram') this.#sendDatagram(parts, fault);
-    else if (fault === undefined && this.#delayed.length === 0) this.#connection.send(parts);
-    else this.#enqueue(parts, fault, info.exchange);
+    else if (fault === undefined && this.#delayedFrames.length === 0) this.#connection.send(parts);
+    else this.#enqueue(parts, fault, info.exchangeId);
   }
 
   /** Discards all delayed frames. */
   stop(): void {
     this.#timer?.cancel();
-    this.#delayed = [];
+    this.#delayedFrames = [];
     this.#delayedBytes = 0;
   }
 
@@ -99,28 +99,28 @@ export class LinkSender {
     this.#timer = this.#world.timers.setTimeout(disconnect, limits.silenceMaxMs);
   }
 
-  #enqueue(parts: readonly Uint8Array[], fault: LinkFault | undefined, exchange: number | undefined): void {
+  #enqueue(parts: readonly Uint8Array[], fault: LinkFault | undefined, exchangeId: number | undefined): void {
     const isKindSpecific = fault?.kinds !== undefined;
-    const predecessor = this.#delayed.findLast((queued) => !queued.delaysOnlyItsExchange || queued.exchange === exchange);
+    const predecessor = this.#delayedFrames.findLast((queued) => !queued.delaysOnlyItsExchange || queued.exchangeId === exchangeId);
     if (fault === undefined && predecessor === undefined) {
       this.#connection.send(parts);
       return;
     }
     const bytes = sizeOf(parts);
     const nowMs = this.#world.clock.monotonicMs();
-    const dueMs =
+    const dueAtMs =
       nowMs + this.#transmitMs(fault, bytes) + this.#delayMs(fault) + this.#retransmissionMs(fault);
-    const releaseAtMs = Math.max(predecessor?.releaseAtMs ?? 0, dueMs);
+    const releaseAtMs = Math.max(predecessor?.releaseAtMs ?? 0, dueAtMs);
     // A frame that only waits for its own exchange delays no other exchange.
     const item = {
       parts,
       bytes,
       releaseAtMs,
-      exchange,
+      exchangeId,
       delaysOnlyItsExchange: fault === undefined ? predecessor?.delaysOnlyItsExchange === true : isKindSpecific,
     };
-    const insertIndex = this.#delayed.findLastIndex((queued) => queued.releaseAtMs <= releaseAtMs) + 1;
-    this.#delayed.splice(insertIndex, 0, item);
+    const insertIndex = this.#delayedFrames.findLastIndex((queued) => queued.releaseAtMs <= releaseAtMs) + 1;
+    this.#delayedFrames.splice(insertIndex, 0, item);
     this.#delayedBytes += bytes;
     if (insertIndex === 0) this.#scheduleRelease(releaseAtMs);
   }
@@ -133,15 +133,15 @@ export class LinkSender {
 
   #release(): void {
     const nowMs = this.#world.clock.monotonicMs();
-    let due = 0;
-    for (const { parts, bytes, releaseAtMs } of this.#delayed) {
+    let dueCount = 0;
+    for (const { parts, bytes, releaseAtMs } of this.#delayedFrames) {
       if (releaseAtMs > nowMs) break;
-      due += 1;
+      dueCount += 1;
       this.#delayedBytes -= bytes;
       this.#connection.send(parts);
     }
-    this.#delayed.splice(0, due);
-    const nextFrame = this.#delayed[0];
+    this.#delayedFrames.splice(0, dueCount);
+    const nextFrame = this.#delayedFrames[0];
     if (nextFrame !== undefined) this.#scheduleRelease(nextFrame.releaseAtMs);
   }
 

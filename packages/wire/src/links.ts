@@ -6,21 +6,21 @@ const wildcard = '*';
  * Creates the initially empty table of network faults that are injected into a component's outgoing links.
  */
 export function createLinks(): Links {
-  const faults = new Map<string, readonly LinkFault[]>();
-  const faultsTo = (to: string) => (faults.size === 0 ? undefined : (faults.get(to) ?? faults.get(wildcard)));
+  const faultsByPeer = new Map<string, readonly LinkFault[]>();
+  const faultsTo = (to: string) => (faultsByPeer.size === 0 ? undefined : (faultsByPeer.get(to) ?? faultsByPeer.get(wildcard)));
   return {
     set: (to, fault) => {
       const linkFaults = isList(fault) ? fault : [fault];
-      if (linkFaults.length === 0) faults.delete(to);
-      else faults.set(to, linkFaults);
+      if (linkFaults.length === 0) faultsByPeer.delete(to);
+      else faultsByPeer.set(to, linkFaults);
     },
     clear: (to) => {
-      if (to === undefined) faults.clear();
-      else faults.delete(to);
+      if (to === undefined) faultsByPeer.clear();
+      else faultsByPeer.delete(to);
     },
-    list: () => Object.fromEntries(faults),
+    list: () => Object.fromEntries(faultsByPeer),
     isFaulty: (to) => faultsTo(to) !== undefined,
-    fault: (to, kind) => {
+    faultFor: (to, kind) => {
       const linkFaults = faultsTo(to);
       return linkFaults === undefined ? undefined : combineFaults(linkFaults, kind);
     },

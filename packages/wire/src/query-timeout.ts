@@ -63,12 +63,12 @@ export async function withQueryTimeout<T>(
 ): Promise<{ readonly value: T } | Timeout> {
   const controller = new AbortController();
   const timer = new ResponseTime(world);
-  const expire = async () => {
+  const waitForTimeout = async () => {
     for (let countedMs = 0; countedMs < timeoutMs && !controller.signal.aborted; ) countedMs = await timer.tick();
     return timer.timeout();
   };
   try {
-    return await Promise.race([work(controller.signal).then((value) => ({ value })), expire()]);
+    return await Promise.race([work(controller.signal).then((value) => ({ value })), waitForTimeout()]);
   } finally {
     controller.abort();
   }

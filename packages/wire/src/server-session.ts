@@ -80,7 +80,7 @@ export class ServerSession {
     number,
     { readonly end: StreamEnd; readonly call: ServerCall; readonly label: FrameLabel }
   >();
-  #draining = false;
+  #isDraining = false;
 
   constructor(context: WireContext, connection: Connection, methods: Methods, onClosed: () => void) {
     this.#context = context;
@@ -88,7 +88,7 @@ export class ServerSession {
     this.#onClosed = onClosed;
     this.#session = new Session(context, connection, connection.peer.commonName, {
       opened: () => undefined,
-      frame: (frame) => this.#onFrame(frame),
+      onFrame: (frame) => this.#onFrame(frame),
       onClose: () => this.#handleClose(),
       sweep: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => this.#contentOf(frame),
@@ -109,7 +109,7 @@ export class ServerSession {
    * streams so that readers resume there.
    */
   drain(): void {
-    this.#draining = true;
+    this.#isDraining = true;
     this.#session.send({ type: 'goAway' });
     for (const stream of [...this.#streams.values()]) stream.end.fail(shutdownError());
   }
@@ -153,11 +153,11 @@ export class ServerSession {
     const { id, method, message, trace } = frame;
     if (this.#requests.has(id)) throw new ProtocolError(`request ${id} is running already`);
     const call = new ServerCall(this.#session, frame, this.#context.world.clock.monotonicMs());
-    const entry = this.#methods.unary.get(method);
+    const registration = this.#methods.unary.get(method);
     try {
-      if (entry === undefined) throw unknownMethod(method);
+      if (registration === undefined) throw unknownMethod(method);
       this.#requireCapacity(this.#requests.size, limits.requestsMax, 'requests');
-      entry.service.authorize?.(call.peer, method);
+      registration.service.authorize?.(call.peer, method);
     } catch (failure) {
       // Labels the message by its method alone, so that the content of a refused message is never decoded.
       const label = { kind: method, key: '', trace };
@@ -165,11 +165,11 @@ export class ServerSession {
       this.#respondWithError(id, this.#wireError(failure, call), label);
       return;
     }
-    const label = labelOf(entry.service.describe, method, message, trace);
+    const label = labelOf(registration.service.describe, method, message, trace);
     this.#requests.set(id, call);
     this.#session.received(frame, label);
     this.#session.sweepBy(call.deadlineAtMs);
-    void this.#serve(entry.handler, frame, call, label);
+    void this.#serve(registration.handler, frame, call, label);
   }
 
   async #serve(
@@ -205,11 +205,11 @@ export class ServerSession {
     const { id, method, message, trace } = frame;
     if (this.#streams.has(id)) throw new ProtocolError(`stream ${id} is open already`);
     const call = new ServerCall(this.#session, frame, this.#context.world.clock.monotonicMs());
-    const entry = this.#methods.stream.get(method);
+    const registration = this.#methods.stream.get(method);
     try {
-      if (entry === undefined) throw unknownMethod(method);
+      if (registration === undefined) throw unknownMethod(method);
       this.#requireCapacity(this.#streams.size, limits.streamsMax, 'streams');
-      entry.service.authorize?.(call.peer, method);
+      registration.service.authorize?.(call.peer, method);
     } catch (failure) {
       const label = { kind: method, key: '', trace };
       this.#session.received(frame, label);
@@ -217,7 +217,7 @@ export class ServerSession {
       this.#session.sendFailure({ type: 'streamFail', id, error }, responseLabel(label, error.code));
       return;
     }
-    const { describe } = entry.service;
+    const { describe } = registration.service;
     const label = labelOf(describe, method, message, trace);
     const onFinished = () => {
       this.#streams.delete(id);
@@ -230,7 +230,7 @@ export class ServerSession {
     this.#streams.set(id, { end, call, label });
     this.#session.received(frame, label);
     this.#session.sweepBy(call.deadlineAtMs);
-    void this.#serveStream(entry.handler, end, message, call);
+    void this.#serveStream(registration.handler, end, message, call);
   }
 
   async #serveStream(handler: StreamHandler, end: StreamEnd, message: Message, call: ServerCall): Promise<void> {
@@ -252,13 +252,13 @@ export class ServerSession {
 
   #onDatagram(frame: Frame & { type: 'datagram' }): void {
     const { method, message, trace } = frame;
-    const entry = this.#methods.datagram.get(method);
-    if (entry === undefined) return;
+    const registration = this.#methods.datagram.get(method);
+    if (registration === undefined) return;
     const { peer } = this.#session.connection;
     try {
-      entry.service.authorize?.(peer, method);
-      this.#session.received(frame, labelOf(entry.service.describe, method, message, trace));
-      entry.handler(message, { method, peer, from: this.#session.peerName, trace });
+      registration.service.authorize?.(peer, method);
+      this.#session.received(frame, labelOf(registration.service.describe, method, message, trace));
+      registration.handler(message, { method, peer, from: this.#session.peerName, trace });
     } catch (error) {
       const logMessage = error instanceof WireError ? 'datagram refused' : 'datagram handler failed';
       this.#context.telemetry.log.warn({ method, peer: peer.commonName, trace, error }, logMessage);
@@ -274,12 +274,12 @@ export class ServerSession {
     const isUnary = frame.type === 'request' || frame.type === 'response';
     const call = isUnary ? this.#requests.get(frame.id) : this.#streams.get(frame.id)?.call;
     if (call === undefined) return undefined;
-    const entry = (isUnary ? this.#methods.unary : this.#methods.stream).get(call.method);
-    return entry?.service.reveal?.(call.method, call.request, 'method' in frame ? undefined : frame.message);
+    const registration = (isUnary ? this.#methods.unary : this.#methods.stream).get(call.method);
+    return registration?.service.reveal?.(call.method, call.request, 'method' in frame ? undefined : frame.message);
   }
 
   #requireCapacity(runningCount: number, max: number, callKind: string): void {
-    if (this.#draining) throw shutdownError();
+    if (this.#isDraining) throw shutdownError();
     if (runningCount < max) return;
     throw new WireError('resourceExhausted', `more than ${max} ${callKind} run on this connection`, {
       retryable: true,
@@ -310,9 +310,9 @@ export class ServerSession {
   }
 
   #handleClose(): void {
-    const gone = new WireError('unavailable', 'the caller is gone');
-    for (const call of this.#requests.values()) call.abort(gone);
-    for (const stream of [...this.#streams.values()]) stream.end.failLocally(gone);
+    const disconnectError = new WireError('unavailable', 'the caller is gone');
+    for (const call of this.#requests.values()) call.abort(disconnectError);
+    for (const stream of [...this.#streams.values()]) stream.end.failLocally(disconnectError);
     this.#onClosed();
   }
 }

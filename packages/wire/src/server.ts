@@ -23,7 +23,7 @@ export async function serveWire(context: WireContext, options: ServeOptions): Pr
     datagram: methodMap(options.services, (service) => service.datagram),
   };
   const sessions = new Set<ServerSession>();
-  let draining = false;
+  let isDraining = false;
   const listener = await context.world.network.listen({
     address: options.address,
     tls: options.tls,
@@ -35,17 +35,17 @@ export async function serveWire(context: WireContext, options: ServeOptions): Pr
       );
       sessions.add(session);
       session.start();
-      if (draining) session.drain();
+      if (isDraining) session.drain();
     },
   });
   return {
     address: listener.address,
     close: async (graceMs = closeGraceMsDefault) => {
-      draining = true;
+      isDraining = true;
       for (const session of sessions) session.drain();
       const { clock, timers } = context.world;
-      const deadlineMs = clock.monotonicMs() + graceMs;
-      while ([...sessions].some((session) => session.hasRunningRequests) && clock.monotonicMs() < deadlineMs)
+      const deadlineAtMs = clock.monotonicMs() + graceMs;
+      while ([...sessions].some((session) => session.hasRunningRequests) && clock.monotonicMs() < deadlineAtMs)
         await timers.sleep(closePollMs);
       for (const session of sessions) session.close();
       await listener.close();

@@ -10,7 +10,7 @@ export interface SessionHandlers {
   /** The other side has introduced itself. No other frame arrives before that. */
   opened(): void;
   /** Receives all frames except hello, ping and pong, in order. Throws ProtocolError for an invalid one. */
-  frame(frame: Frame): void;
+  onFrame(frame: Frame): void;
   /**
    * `wasAbrupt`: the connection closed without a close message, as when the operating system closes the
    * connections of an exited process.
@@ -79,7 +79,7 @@ export class Session {
   #savedMessages: SavedMessages | undefined;
   readonly #keepAlive: KeepAlive;
   readonly #batch = new FrameBatch();
-  #flushing = false;
+  #isFlushScheduled = false;
   /** Size of the frame that is being handled. */
   #receivedBytes = 0;
   #isClosed = false;
@@ -171,8 +171,8 @@ export class Session {
     if (large) this.#flush();
     const bytes = this.#batch.add(frame);
     if (this.#batch.bytes > limits.batchBytesMax) this.#flush();
-    else if (!this.#flushing) {
-      this.#flushing = true;
+    else if (!this.#isFlushScheduled) {
+      this.#isFlushScheduled = true;
       // Flushes in a microtask, because waiting for the next turn of the event loop would add latency.
       queueMicrotask(() => this.#flush());
     }
@@ -187,14 +187,14 @@ export class Session {
     this.#flush();
     const bytes = this.#batch.add(frame);
     const kind = label?.kind ?? frame.type;
-    const exchange = 'id' in frame ? frame.id : undefined;
+    const exchangeId = 'id' in frame ? frame.id : undefined;
     const nature = natureOf(frame.type);
-    this.#sender.send(this.#batch.take(), { to: this.peerName, kind, nature, exchange });
+    this.#sender.send(this.#batch.take(), { to: this.peerName, kind, nature, exchangeId });
     return bytes;
   }
 
   #flush(): void {
-    this.#flushing = false;
+    this.#isFlushScheduled = false;
     if (!this.#batch.isEmpty && !this.#isClosed) this.connection.send(this.#batch.take());
   }
 
@@ -254,11 +254,11 @@ export class Session {
 
   #receive(data: Uint8Array): void {
     if (this.#isClosed) return;
-    this.#keepAlive.heard();
+    this.#keepAlive.recordActivity();
     try {
       for (const { frame, bytes } of decodeFrames(data)) {
         this.#receivedBytes = bytes;
-        this.#handle(frame);
+        this.#handleFrame(frame);
         if (this.#isClosed) return;
       }
     } catch (error) {
@@ -271,14 +271,14 @@ export class Session {
     }
   }
 
-  #handle(frame: Frame): void {
-    if (frame.type === 'hello') this.#hello(frame.version, frame.name);
+  #handleFrame(frame: Frame): void {
+    if (frame.type === 'hello') this.#onHello(frame.version, frame.name);
     else if (!this.#helloReceived) throw new ProtocolError(`${frame.type} before hello`);
     else if (frame.type === 'ping') this.send({ type: 'pong' });
-    else if (frame.type !== 'pong') this.#handlers.frame(frame);
+    else if (frame.type !== 'pong') this.#handlers.onFrame(frame);
   }
 
-  #hello(version: number, name: string): void {
+  #onHello(version: number, name: string): void {
     if (version !== protocolVersion)
       throw new ProtocolError(`protocol version ${version}; this side speaks ${protocolVersion}`);
     if (this.#helloReceived) throw new ProtocolError('hello twice');

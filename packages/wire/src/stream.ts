@@ -17,7 +17,7 @@ export interface StreamPort {
   sendMessage(message: Message, trace: CallOptions['trace']): void;
   sendEnd(): void;
   sendFail(error: WireError): void;
-  grant(bytes: number): void;
+  grantCredit(bytes: number): void;
 }
 
 /** Added to each message's size for flow control, so that a stream of empty payloads is also limited. */
@@ -166,7 +166,7 @@ export class StreamEnd implements WireStream {
   #grantCreditFor(message: Message): void {
     this.#ungrantedBytes += creditCostOf(message);
     if (this.#ungrantedBytes < limits.streamWindowBytes / 4 || this.over) return;
-    this.#port?.grant(this.#ungrantedBytes);
+    this.#port?.grantCredit(this.#ungrantedBytes);
     this.#ungrantedBytes = 0;
   }
 
@@ -219,6 +219,6 @@ export function streamPort(
       session.send({ type: 'streamMessage', id, message, trace }, label(message, trace)),
     sendEnd: () => session.send({ type: 'streamEnd', id }),
     sendFail: (error) => session.sendFailure({ type: 'streamFail', id, error }),
-    grant: (bytes) => session.send({ type: 'window', id, bytes }),
+    grantCredit: (bytes) => session.send({ type: 'window', id, bytes }),
   };
 }

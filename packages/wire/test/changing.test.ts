@@ -1,14 +1,14 @@
 import type { Address } from '@kubelab/world';
 import t from 'tap';
-import { LiveValue, currentValueOf, derived, noBytes, PerEntry, type WireService } from '../src/index.js';
-import { Hosts } from './two-hosts.js';
+import { LiveValue, currentValueOf, mapLiveValue, noBytes, PerEntry, type WireService } from '../src/index.js';
+import { SimulatedHosts } from './two-hosts.js';
 
-const empty = { head: {}, payload: noBytes };
+const emptyMessage = { head: {}, payload: noBytes };
 const listOf = (...hosts: string[]): readonly Address[] => hosts.map((host) => ({ host, port: 1 }));
 
 t.test('listeners are notified only of changed values, also through a derived value', async (t) => {
   const liveList = new LiveValue(['a']);
-  const length = derived(liveList, (names) => names.length);
+  const length = mapLiveValue(liveList, (names) => names.length);
   const notifications: string[][] = [];
   const stop = liveList.onChange((names) => notifications.push(names));
   liveList.set(['a']);
@@ -33,8 +33,8 @@ t.test("an entry's resource is reused until its entry changes or is removed", as
   );
 });
 
-async function serve(hosts: Hosts, name: string): Promise<void> {
-  const host = hosts.host(name);
+async function serve(hosts: SimulatedHosts, name: string): Promise<void> {
+  const host = hosts.createHost(name);
   const service: WireService = {
     unary: { name: () => host.world.timers.sleep(100).then(() => ({ head: name, payload: noBytes })) },
     stream: { endless: () => new Promise(() => {}) },
@@ -43,35 +43,35 @@ async function serve(hosts: Hosts, name: string): Promise<void> {
 }
 
 t.test('a client fails over without losing requests when its server is unlisted', async (t) => {
-  const hosts = new Hosts();
+  const hosts = new SimulatedHosts();
   await hosts.run(async () => {
     for (const name of ['a', 'b', 'c']) await serve(hosts, name);
     const addresses = new LiveValue(listOf('a'));
-    const client = hosts.dial(hosts.host('client'), [], { addresses, lost: () => t.fail('no loss') });
-    const requestServerName = async () => (await client.request('name', empty)).head;
+    const client = hosts.dial(hosts.createHost('client'), [], { addresses, lost: () => t.fail('no loss') });
+    const requestServerName = async () => (await client.request('name', emptyMessage)).head;
     t.equal(await requestServerName(), 'a');
     addresses.set(listOf('b', 'a'));
     t.equal(await requestServerName(), 'a', 'the client stays connected while its server is still listed');
-    const stream = client.openStream('endless', empty, { deadlineMs: Number.POSITIVE_INFINITY });
+    const stream = client.openStream('endless', emptyMessage, { deadlineMs: Number.POSITIVE_INFINITY });
     const inFlight = requestServerName();
     addresses.set(listOf('b'));
     await t.rejects(stream[Symbol.asyncIterator]().next(), { code: 'unavailable' });
     t.strictSame(await Promise.all([inFlight, requestServerName()]), ['a', 'b']);
     addresses.set([]);
     const queuedRequest = requestServerName();
-    await hosts.host('client').world.timers.sleep(1_000);
+    await hosts.createHost('client').world.timers.sleep(1_000);
     addresses.set(listOf('c'));
     t.equal(await queuedRequest, 'c');
   });
 });
 
 t.test('a connection that is being opened to a removed server is not used', async (t) => {
-  const hosts = new Hosts();
+  const hosts = new SimulatedHosts();
   await hosts.run(async () => {
     for (const name of ['a', 'b']) await serve(hosts, name);
     const addresses = new LiveValue(listOf('a'));
-    const client = hosts.dial(hosts.host('client'), [], { addresses });
+    const client = hosts.dial(hosts.createHost('client'), [], { addresses });
     addresses.set(listOf('b'));
-    t.equal((await client.request('name', empty)).head, 'b');
+    t.equal((await client.request('name', emptyMessage)).head, 'b');
   });
 });

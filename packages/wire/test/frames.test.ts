@@ -4,7 +4,7 @@ import { WireError } from '../src/contract.js';
 import { decodeFrames, type Frame, FrameBatch, ProtocolError, protocolVersion } from '../src/frame.js';
 import { type Message, noBytes } from '../src/index.js';
 import { limits } from '../src/limits.js';
-import { Hosts, tlsOf } from './two-hosts.js';
+import { SimulatedHosts, tlsOf } from './two-hosts.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -18,14 +18,14 @@ const arbitraryHead = fc.oneof(fc.constant(null), fc.boolean(), fc.integer(), fc
 const messages = fc.record({ head: arbitraryHead, payload: fc.uint8Array({ maxLength: 64 }) });
 const ids = fc.integer({ min: 1, max: 2 ** 40 });
 const traces = fc.option(fc.stringMatching(/^00-[0-9a-f]{32}-[0-9a-f]{16}-01$/), { nil: undefined });
-const deadlines = fc.oneof(fc.integer({ min: 0, max: 1e9 }), fc.constant(Number.POSITIVE_INFINITY));
-const frames: fc.Arbitrary<Frame> = fc.oneof(
+const arbitraryDeadline = fc.oneof(fc.integer({ min: 0, max: 1e9 }), fc.constant(Number.POSITIVE_INFINITY));
+const arbitraryFrame: fc.Arbitrary<Frame> = fc.oneof(
   fc.record({
     type: fc.constantFrom('request' as const, 'streamOpen' as const),
     id: ids,
     method: fc.string(),
     message: messages,
-    deadlineMs: deadlines,
+    deadlineMs: arbitraryDeadline,
     trace: traces,
   }),
   fc.record({ type: fc.constant('response' as const), id: ids, message: messages }),
@@ -43,7 +43,7 @@ const frames: fc.Arbitrary<Frame> = fc.oneof(
 
 t.test('frames are decoded as they were encoded, however many are sent together', async () => {
   fc.assert(
-    fc.property(fc.array(frames, { minLength: 1, maxLength: 20 }), (sent) => {
+    fc.property(fc.array(arbitraryFrame, { minLength: 1, maxLength: 20 }), (sent) => {
       t.strictSame(decode(encode(...sent)), structuredClone(sent));
     }),
     { numRuns: 200 },
@@ -104,8 +104,8 @@ t.test('errors keep their code, flags and details', async (t) => {
 
 t.test('invalid bytes cause a ProtocolError, and no other error', async () => {
   fc.assert(
-    fc.property(fc.uint8Array({ maxLength: 80 }), fc.boolean(), (noise, framed) => {
-      const bytes = framed ? new Uint8Array([noise.byteLength, 0, 0, 0, ...noise]) : noise;
+    fc.property(fc.uint8Array({ maxLength: 80 }), fc.boolean(), (noise, hasLengthPrefix) => {
+      const bytes = hasLengthPrefix ? new Uint8Array([noise.byteLength, 0, 0, 0, ...noise]) : noise;
       try {
         decode(bytes);
       } catch (error) {
@@ -118,8 +118,8 @@ t.test('invalid bytes cause a ProtocolError, and no other error', async () => {
 
 /** Connects a peer that sends frames which no valid client sends. */
 async function expectProtocolError(t: Test, ...frames: readonly Frame[]): Promise<void> {
-  const hosts = new Hosts();
-  const [serverHost, clientHost] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [serverHost, clientHost] = [hosts.createHost('a'), hosts.createHost('b')];
   await hosts.run(async () => {
     const hang = () => new Promise<Message>(() => undefined);
     await hosts.serve(serverHost, [{ unary: { hang }, stream: { flow: () => hang().then(() => undefined) } }]);

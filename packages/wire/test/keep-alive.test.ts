@@ -12,7 +12,7 @@ t.test('clients that start at different times align their pings, and never ping 
       quietMs: () => limits.quietMs,
       sendPing: () => {
         pingTimes.push(world.clock.nowMs());
-        world.timers.setTimeout(() => keepAlive.heard(), 3);
+        world.timers.setTimeout(() => keepAlive.recordActivity(), 3);
       },
       onTimeout: () => t.fail('each ping is answered'),
     });
@@ -23,10 +23,10 @@ t.test('clients that start at different times align their pings, and never ping 
   const moments = pings.map((times) => new Set(times.map((ms) => ms % 250)));
   t.strictSame(new Set(moments.flatMap((offsets) => [...offsets])).size, 1, 'all pings fall on the same 250 ms grid');
   for (const times of pings) {
-    const gaps = times.slice(1).map((ms, at) => ms - (times[at] ?? 0));
+    const gapsMs = times.slice(1).map((ms, at) => ms - (times[at] ?? 0));
     t.ok(
-      gaps.length > 10 && gaps.every((gap) => gap <= limits.quietMs && gap > limits.quietMs - 260),
-      `${gaps}`,
+      gapsMs.length > 10 && gapsMs.every((gap) => gap <= limits.quietMs && gap > limits.quietMs - 260),
+      `${gapsMs}`,
     );
   }
 });

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { createLinks, type Message, type WireService } from '../src/index.js';
-import { Hosts } from './two-hosts.js';
+import { SimulatedHosts } from './two-hosts.js';
 
 const message = (head: unknown, bytes = 0): Message => ({ head, payload: new Uint8Array(bytes) });
 /** Returns each request as its response. */
@@ -12,28 +12,28 @@ t.test('several faults of a link are combined, each for its kinds of messages', 
     { delayMs: 10, lossRate: 0.5, bandwidthBytesPerSecond: 500 },
     { delayMs: 5, lossRate: 0.5, bandwidthBytesPerSecond: 100, kinds: ['watch pods'] },
   ]);
-  t.strictSame(links.fault('a', 'GET'), { delayMs: 10, lossRate: 0.5, bandwidthBytesPerSecond: 500 });
-  t.match(links.fault('a', 'watch pods ADDED'), {
+  t.strictSame(links.faultFor('a', 'GET'), { delayMs: 10, lossRate: 0.5, bandwidthBytesPerSecond: 500 });
+  t.match(links.faultFor('a', 'watch pods ADDED'), {
     delayMs: 15,
     lossRate: 0.75,
     bandwidthBytesPerSecond: 100,
   });
-  t.match(links.fault('a', 'watch podsecurity'), { delayMs: 10 }, 'a kind matches whole words only');
+  t.match(links.faultFor('a', 'watch podsecurity'), { delayMs: 10 }, 'a kind matches whole words only');
   links.set('a', [{ delayMs: 1 }, { blocked: true, kinds: ['lost'] }]);
   t.match(
-    links.fault('a', 'lost'),
+    links.faultFor('a', 'lost'),
     { blocked: true, kinds: ['lost'] },
     'the block still applies to one kind only',
   );
-  t.match(links.fault('a', 'kept'), { delayMs: 1 });
-  t.equal(links.fault('b', 'kept'), undefined);
+  t.match(links.faultFor('a', 'kept'), { delayMs: 1 });
+  t.equal(links.faultFor('b', 'kept'), undefined);
   links.set('a', []);
   t.strictSame([links.list(), links.isFaulty('a')], [{}, false]);
 });
 
 t.test('a link with limited bandwidth delivers bytes at its rate, in order', async (t) => {
-  const hosts = new Hosts();
-  const [serverHost, clientHost] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [serverHost, clientHost] = [hosts.createHost('a'), hosts.createHost('b')];
   await hosts.run(async () => {
     await hosts.serve(serverHost, [echoService]);
     const client = hosts.dial(clientHost, ['a']);
@@ -52,15 +52,15 @@ t.test('a link with limited bandwidth delivers bytes at its rate, in order', asy
       [3, 1.5],
     ]);
     clientHost.links.clear();
-    const healed = hosts.simulation.nowMs;
+    const healedAtMs = hosts.simulation.nowMs;
     await client.request('quick', message(4, 5_000));
-    t.ok(hosts.simulation.nowMs - healed < 50, 'no delay after the link is healed');
+    t.ok(hosts.simulation.nowMs - healedAtMs < 50, 'no delay after the link is healed');
   });
 });
 
 t.test('a message that a fault delays does not delay messages of other kinds', async (t) => {
-  const hosts = new Hosts();
-  const [serverHost, clientHost] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [serverHost, clientHost] = [hosts.createHost('a'), hosts.createHost('b')];
   await hosts.run(async () => {
     await hosts.serve(serverHost, [echoService]);
     const client = hosts.dial(clientHost, ['a']);
@@ -80,34 +80,34 @@ t.test('a message that a fault delays does not delay messages of other kinds', a
 });
 
 t.test('on a lossy link, requests are late but in order; datagrams get lost', async (t) => {
-  const hosts = new Hosts(7);
-  const [serverHost, clientHost] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts(7);
+  const [serverHost, clientHost] = [hosts.createHost('a'), hosts.createHost('b')];
   const receivedHeads: unknown[] = [];
-  let datagrams = 0;
-  const flow: WireService['stream'] = {
+  let datagramCount = 0;
+  const streamHandlers: WireService['stream'] = {
     flow: async (stream) => {
       for await (const { head } of stream) receivedHeads.push(head);
     },
   };
   const datagram: WireService['datagram'] = {
     tick: () => {
-      datagrams += 1;
+      datagramCount += 1;
     },
   };
   await hosts.run(async () => {
-    await hosts.serve(serverHost, [{ ...echoService, stream: flow, datagram }]);
+    await hosts.serve(serverHost, [{ ...echoService, stream: streamHandlers, datagram }]);
     const client = hosts.dial(clientHost, ['a']);
     await client.request('quick', message(0));
     clientHost.links.set('a', { lossRate: 0.3 });
     const stream = client.openStream('flow', message('begin'));
     for (let n = 0; n < 40; n += 1) {
       stream.send(message(n));
-      client.datagram('tick', message(n));
+      client.sendDatagram('tick', message(n));
     }
     stream.end();
     for await (const _nothing of stream);
     t.strictSame(receivedHeads, [...Array(40).keys()], 'no stream message is lost or reordered');
-    t.ok(datagrams > 10 && datagrams < 40, `${datagrams} of 40 datagrams`);
+    t.ok(datagramCount > 10 && datagramCount < 40, `${datagramCount} of 40 datagrams`);
   });
 });
 
@@ -115,5 +115,5 @@ t.test('two faults of one message kind do not hold back other kinds', async (t) 
   const links = createLinks();
   const fault = { delayMs: 10, kinds: ['watch'] };
   links.set('b', [fault, fault]);
-  t.match(links.fault('b', 'watch pods'), { delayMs: 20, kinds: ['watch pods'] });
+  t.match(links.faultFor('b', 'watch pods'), { delayMs: 20, kinds: ['watch pods'] });
 });

@@ -46,10 +46,10 @@ t.test('messages have the same bytes as in protobufjs, and its bytes are decoded
       count: count || undefined,
       id: id === 0n ? undefined : String(id),
     }));
-    const expected = referenceType
+    const referenceBytes = referenceType
       .encode(referenceType.fromObject({ items, numbers: value.numbers }))
       .finish();
-    return listCodec.encode(value).equals(expected) && listCodec.encode(listCodec.decode(expected)).equals(expected);
+    return listCodec.encode(value).equals(referenceBytes) && listCodec.encode(listCodec.decode(referenceBytes)).equals(referenceBytes);
   });
   t.doesNotThrow(() => fc.assert(encodesIdentically, { seed: 1, numRuns: 300 }));
 });

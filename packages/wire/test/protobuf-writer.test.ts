@@ -10,14 +10,14 @@ const cases: Readonly<Record<string, readonly [write: (writer: ProtobufWriter) =
   double: [(writer) => writer.double(1), '000000000000f03f'],
 };
 
-for (const [name, [write, hex]] of Object.entries(cases))
+for (const [name, [write, expectedHex]] of Object.entries(cases))
   t.test(`${name} is written correctly, also if the buffer must grow for it`, async (t) => {
     const wrong: number[] = [];
-    for (let filled = 0; filled <= 1_100; filled += 1) {
+    for (let prefilledBytes = 0; prefilledBytes <= 1_100; prefilledBytes += 1) {
       const writer = new ProtobufWriter();
-      for (let at = 0; at < filled; at += 1) writer.varint(7);
+      for (let at = 0; at < prefilledBytes; at += 1) writer.varint(7);
       write(writer);
-      if (Buffer.from(writer.take()).toString('hex') !== hex + '07'.repeat(filled)) wrong.push(filled);
+      if (Buffer.from(writer.take()).toString('hex') !== expectedHex + '07'.repeat(prefilledBytes)) wrong.push(prefilledBytes);
     }
     t.strictSame(wrong, []);
   });

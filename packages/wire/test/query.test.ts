@@ -1,23 +1,23 @@
 import t from 'tap';
 import { noBytes, type QueryWork, queryComponent, queryComponents, withQueryTimeout } from '../src/index.js';
-import { Hosts } from './two-hosts.js';
+import { SimulatedHosts } from './two-hosts.js';
 
-const empty = { head: {}, payload: noBytes };
-const sendRead: QueryWork<unknown> = async (client, callOptions) => (await client.request('read', empty, callOptions)).head;
+const emptyMessage = { head: {}, payload: noBytes };
+const sendRead: QueryWork<unknown> = async (client, callOptions) => (await client.request('read', emptyMessage, callOptions)).head;
 
 /**
  * Simulates a caller on a machine with two CPUs, whose /proc files report `runnable` other runnable
  * processes.
  */
 function setUp(runnable = 0) {
-  const hosts = new Hosts();
-  const caller = hosts.host('caller');
+  const hosts = new SimulatedHosts();
+  const caller = hosts.createHost('caller');
   const readFile = async (path: string) =>
     Buffer.from(path === '/proc/stat' ? 'cpu 1\ncpu0 1\ncpu1 1\n' : `0.1 0.1 0.1 ${runnable + 1}/300 1\n`);
   const world = { ...caller.world, disk: { ...caller.world.disk, readFile } };
   const serve = (name: string, delayMs: number) => {
-    const host = hosts.host(name);
-    const respond = () => host.world.timers.sleep(delayMs).then(() => ({ ...empty, head: name }));
+    const host = hosts.createHost(name);
+    const respond = () => host.world.timers.sleep(delayMs).then(() => ({ ...emptyMessage, head: name }));
     return hosts.serve(host, [{ unary: { read: respond } }]);
   };
   const dialTarget = (name: string) => ({ name, client: hosts.dial(caller, [name]) });
@@ -33,7 +33,7 @@ t.test('a query returns the responses that arrived, and a reason for each missin
   await hosts.run(async () => {
     await serve('quick', 5);
     await serve('slow', 2_000);
-    hosts.host('dead');
+    hosts.createHost('dead');
     const { result, tookMs } = await timed(
       queryComponents(world, ['quick', 'slow', 'dead'].map(dialTarget), sendRead),
     );
@@ -51,7 +51,7 @@ t.test('a query returns the responses that arrived, and a reason for each missin
 t.test('a dead component is reported as down immediately, and responds right after a restart', async (t) => {
   const { hosts, world, serve, dialTarget, timed } = setUp();
   await hosts.run(async () => {
-    hosts.host('a');
+    hosts.createHost('a');
     const restartedTarget = dialTarget('a');
     await world.timers.sleep(60_000);
     const { result, tookMs } = await timed(queryComponent(world, restartedTarget, sendRead));

@@ -17,14 +17,14 @@ export interface Host extends WireContext {
  * A test fixture that runs wire clients and servers on the hosts of a simulated network. `run` advances
  * virtual time until the body is done.
  */
-export class Hosts {
+export class SimulatedHosts {
   readonly simulation: Simulation;
 
   constructor(seed = 1) {
     this.simulation = createSimulation({ seed });
   }
 
-  host(name: string): Host {
+  createHost(name: string): Host {
     const world = this.simulation.world(name);
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   }
@@ -48,8 +48,8 @@ export class Hosts {
       isSettled = true;
     });
     completion.catch(() => undefined);
-    const finished = await this.simulation.run({ untilMs, until: () => isSettled });
-    if (!finished) throw new Error(`not done after ${untilMs} virtual ms`);
+    const hasFinished = await this.simulation.run({ untilMs, until: () => isSettled });
+    if (!hasFinished) throw new Error(`not done after ${untilMs} virtual ms`);
     await completion;
   }
 }

@@ -4,14 +4,14 @@
 import type { Network } from '@kubelab/world';
 import t from 'tap';
 import { limits, type Message, noBytes, WireError, type WireService, type WireStream } from '../src/index.js';
-import { Hosts } from './two-hosts.js';
+import { SimulatedHosts } from './two-hosts.js';
 
 const message = (head: unknown, payload = noBytes): Message => ({ head, payload });
-const echo: WireService = { unary: { echo: (request) => request } };
+const echoService: WireService = { unary: { echo: (request) => request } };
 
 t.test('responses that arrive out of order are matched to their requests', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   await hosts.run(async () => {
     const slow: WireService = {
       unary: {
@@ -39,13 +39,13 @@ t.test('responses that arrive out of order are matched to their requests', async
 });
 
 t.test('a request succeeds and is traced even if the describe() hook throws', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   const describe = () => {
     throw new TypeError('no such field');
   };
   await hosts.run(async () => {
-    await hosts.serve(a, [{ ...echo, describe }]);
+    await hosts.serve(a, [{ ...echoService, describe }]);
     const client = hosts.dial(b, ['a'], { describe });
     t.equal((await client.request('echo', message('hi'))).head, 'hi');
     t.match(a.telemetry.messages.recent(), [{ kind: 'echo', from: 'b', to: 'a' }, { kind: 'echo ok' }]);
@@ -53,11 +53,11 @@ t.test('a request succeeds and is traced even if the describe() hook throws', as
 });
 
 t.test('requests of unauthorized clients are refused before they are parsed', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   let describeCalls = 0;
-  const guarded: WireService = {
-    ...echo,
+  const guardedService: WireService = {
+    ...echoService,
     stream: { flow: () => undefined },
     authorize: () => {
       throw new WireError('permissionDenied', 'not you');
@@ -68,7 +68,7 @@ t.test('requests of unauthorized clients are refused before they are parsed', as
     },
   };
   await hosts.run(async () => {
-    await hosts.serve(a, [guarded]);
+    await hosts.serve(a, [guardedService]);
     const client = hosts.dial(b, ['a']);
     await t.rejects(client.request('echo', message('hi')), { code: 'permissionDenied' });
     const stream = client.openStream('flow', message('hi'));
@@ -78,8 +78,8 @@ t.test('requests of unauthorized clients are refused before they are parsed', as
 });
 
 t.test('an oversized or unencodable message fails its request, but the connection survives', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   const large = new Uint8Array(limits.messageBytesMax);
   const circularHead: unknown[] = [];
   circularHead.push(circularHead);
@@ -87,7 +87,7 @@ t.test('an oversized or unencodable message fails its request, but the connectio
     const responses: WireService = {
       unary: { large: () => message('x', large), circular: () => message(circularHead) },
     };
-    await hosts.serve(a, [echo, responses]);
+    await hosts.serve(a, [echoService, responses]);
     const client = hosts.dial(b, ['a']);
     await t.rejects(client.request('echo', message('x', large)), { code: 'resourceExhausted' });
     await t.rejects(client.request('echo', message(circularHead)), { code: 'invalidArgument' });
@@ -100,24 +100,24 @@ t.test('an oversized or unencodable message fails its request, but the connectio
 });
 
 t.test('a request that cannot be encoded fails without affecting other queued requests', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   const circularHead: unknown[] = [];
   circularHead.push(circularHead);
   await hosts.run(async () => {
     const client = hosts.dial(b, ['a']);
     const invalidRequest = client.request('echo', message(circularHead));
-    const good = client.request('echo', message('good'));
+    const validRequest = client.request('echo', message('good'));
     invalidRequest.catch(() => undefined);
-    await hosts.serve(a, [echo]);
+    await hosts.serve(a, [echoService]);
     await t.rejects(invalidRequest, { code: 'invalidArgument' });
-    t.equal((await good).head, 'good');
+    t.equal((await validRequest).head, 'good');
   });
 });
 
 t.test('a datagram handler that throws is logged, and the next datagram arrives', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   const receivedHeads: unknown[] = [];
   await hosts.run(async () => {
     const datagram = {
@@ -126,19 +126,19 @@ t.test('a datagram handler that throws is logged, and the next datagram arrives'
         receivedHeads.push(head);
       },
     };
-    await hosts.serve(a, [echo, { datagram }]);
+    await hosts.serve(a, [echoService, { datagram }]);
     const client = hosts.dial(b, ['a']);
     await client.request('echo', message('connected'));
-    client.datagram('note', message('bad'));
-    client.datagram('note', message('good'));
+    client.sendDatagram('note', message('bad'));
+    client.sendDatagram('note', message('good'));
     await b.world.timers.sleep(100);
     t.strictSame(receivedHeads, ['good']);
   });
 });
 
 t.test('frames stay in order on a link with a changing delay', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   const receivedHeads: unknown[] = [];
   await hosts.run(async () => {
     const stream: WireService['stream'] = {
@@ -148,15 +148,15 @@ t.test('frames stay in order on a link with a changing delay', async (t) => {
     };
     await hosts.serve(a, [{ stream }]);
     const client = hosts.dial(b, ['a']);
-    const flow = client.openStream('flow', message('begin'));
+    const clientStream = client.openStream('flow', message('begin'));
     b.links.set('*', { delayMs: 20, jitterMs: 30 });
     for (let n = 0; n < 50; n += 1) {
-      flow.send(message(n));
+      clientStream.send(message(n));
       if (n === 25) b.links.clear();
       if (n % 7 === 0) await b.world.timers.sleep(3);
     }
-    flow.end();
-    for await (const _nothing of flow);
+    clientStream.end();
+    for await (const _nothing of clientStream);
     t.strictSame(
       receivedHeads,
       Array.from({ length: 50 }, (_, n) => n),
@@ -165,8 +165,8 @@ t.test('frames stay in order on a link with a changing delay', async (t) => {
 });
 
 t.test('a link that is blocked for some kinds of messages loses only those', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   await hosts.run(async () => {
     await hosts.serve(a, [{ unary: { lost: (request) => request, kept: (request) => request } }]);
     const client = hosts.dial(b, ['a']);
@@ -181,10 +181,10 @@ t.test('a link that is blocked for some kinds of messages loses only those', asy
 });
 
 t.test('a blocked link delivers nothing, and the keep-alive closes the connection', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   await hosts.run(async () => {
-    await hosts.serve(a, [echo]);
+    await hosts.serve(a, [echoService]);
     const client = hosts.dial(b, ['a']);
     await client.request('echo', message(0));
     b.links.set('a', { blocked: true });
@@ -201,10 +201,10 @@ t.test('a blocked link delivers nothing, and the keep-alive closes the connectio
 });
 
 t.test('a client with a longer keep-alive timeout waits for a slow server', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   await hosts.run(async () => {
-    await hosts.serve(a, [echo]);
+    await hosts.serve(a, [echoService]);
     const client = hosts.dial(b, ['a'], { silenceMaxMs: 60_000 });
     await client.request('echo', message(0));
     a.links.set('b', { delayMs: 2 * limits.silenceMaxMs });
@@ -213,8 +213,8 @@ t.test('a client with a longer keep-alive timeout waits for a slow server', asyn
 });
 
 t.test('a stopping server refuses new requests and finishes accepted ones', async (t) => {
-  const hosts = new Hosts();
-  const [a, b, c] = [hosts.host('a'), hosts.host('b'), hosts.host('c')];
+  const hosts = new SimulatedHosts();
+  const [a, b, c] = [hosts.createHost('a'), hosts.createHost('b'), hosts.createHost('c')];
   await hosts.run(async () => {
     const hostNameService = (host: typeof a): WireService => ({
       unary: {
@@ -245,8 +245,8 @@ t.test('a stopping server refuses new requests and finishes accepted ones', asyn
 });
 
 t.test('the client reconnects with back-off to a server that drops its connections', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   let acceptedCount = 0;
   await hosts.run(async () => {
     await a.world.network.listen({
@@ -271,12 +271,12 @@ t.test('the client reconnects with back-off to a server that drops its connectio
 
 t.test('a client that was refused for 4 s connects within 250 ms after the server starts', async (t) => {
   for (const seed of [1, 2, 3, 4, 5]) {
-    const hosts = new Hosts(seed);
-    const [a, b] = [hosts.host('a'), hosts.host('b')];
+    const hosts = new SimulatedHosts(seed);
+    const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
     await hosts.run(async () => {
       const client = hosts.dial(b, ['a']);
       await b.world.timers.sleep(4_000);
-      const server = await hosts.serve(a, [echo]);
+      const server = await hosts.serve(a, [echoService]);
       const startedMs = b.world.clock.monotonicMs();
       await client.request('echo', message(1));
       const tookMs = b.world.clock.monotonicMs() - startedMs;
@@ -288,8 +288,8 @@ t.test('a client that was refused for 4 s connects within 250 ms after the serve
 });
 
 t.test('a slow reader is disconnected with a clear error, and memory stays bounded', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   const chunk = new Uint8Array(64 * 1024);
   await hosts.run(async () => {
     let queuedMax = 0;
@@ -305,12 +305,12 @@ t.test('a slow reader is disconnected with a clear error, and memory stays bound
     };
     await hosts.serve(a, [{ stream }]);
     const client = hosts.dial(b, ['a']);
-    const flow = client.openStream('flow', message(null));
+    const clientStream = client.openStream('flow', message(null));
     await b.world.timers.sleep(2_000);
     let readCount = 0;
     await t.rejects(
       async () => {
-        for await (const { head } of flow) {
+        for await (const { head } of clientStream) {
           t.equal(head, readCount);
           readCount += 1;
         }
@@ -327,8 +327,8 @@ t.test('a slow reader is disconnected with a clear error, and memory stays bound
 });
 
 t.test('stream messages have the trace context of their sender', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
   await hosts.run(async () => {
     const stream: WireService['stream'] = { flow: (outgoing) => void outgoing.send(message(1), { trace }) };
@@ -339,8 +339,8 @@ t.test('stream messages have the trace context of their sender', async (t) => {
 });
 
 t.test('both sides report the same message with the same size, also for responses and errors', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   await hosts.run(async () => {
     const unary: WireService['unary'] = {
       echo: (request) => request,
@@ -363,8 +363,8 @@ t.test('both sides report the same message with the same size, also for response
 });
 
 t.test('an abort drops a queued request, and cancels a sent request on the server', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   await hosts.run(async () => {
     const serverEvents: string[] = [];
     const unary: WireService['unary'] = {
@@ -377,9 +377,9 @@ t.test('an abort drops a queued request, and cancels a sent request on the serve
         }),
     };
     const client = hosts.dial(b, ['a']);
-    const early = new AbortController();
-    const queuedRequest = client.request('hang', message(null), { signal: early.signal });
-    early.abort();
+    const queuedController = new AbortController();
+    const queuedRequest = client.request('hang', message(null), { signal: queuedController.signal });
+    queuedController.abort();
     await t.rejects(queuedRequest, { code: 'canceled' });
     await hosts.serve(a, [{ unary }]);
     const later = new AbortController();
@@ -395,8 +395,8 @@ t.test('an abort drops a queued request, and cancels a sent request on the serve
 });
 
 t.test('a connection is pinged often only while a caller waits for a response', async (t) => {
-  const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const hosts = new SimulatedHosts();
+  const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   const { world } = b;
   let sent = 0;
   const connect: Network['connect'] = async (options) => {
@@ -413,7 +413,7 @@ t.test('a connection is pinged often only while a caller waits for a response', 
   const countingHost = { ...b, world: { host, clock, timers, random, disk, processes, network } };
   const wait = ({ signal }: WireStream) =>
     new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
-  const quiet: WireService = { ...echo, stream: { wait }, datagram: { note: () => undefined } };
+  const quiet: WireService = { ...echoService, stream: { wait }, datagram: { note: () => undefined } };
   await hosts.run(async () => {
     await hosts.serve(a, [quiet]);
     const client = hosts.dial(countingHost, ['a']);
@@ -431,7 +431,7 @@ t.test('a connection is pinged often only while a caller waits for a response', 
     stream.fail(new WireError('canceled', 'enough'));
     t.equal(await sentWithin(20_000), 0, 'no pings after the stream has ended');
 
-    client.datagram('note', message(0));
+    client.sendDatagram('note', message(0));
     const pings = await sentWithin(20_000);
     t.ok(pings >= 3 && pings <= 5, `${pings} pings for datagrams`);
   });

@@ -15,7 +15,7 @@ const nanosMax = 2n ** 63n;
  * Parses a duration in Go's notation, such as `1h30m` or `-1.5s`. For invalid input, returns Go's error
  * message as a string.
  */
-export function durationNanos(text: string): bigint | string {
+export function parseDurationNanos(text: string): bigint | string {
   const invalid = () => `time: invalid duration ${quote(text)}`;
   const unsigned = text.replace(/^[+-]/, '');
   if (unsigned === '0') return 0n;
@@ -37,7 +37,7 @@ export function durationNanos(text: string): bigint | string {
 
 /** Parses a duration in Go's notation, which may be negative. Returns undefined for other text. */
 export function durationMs(text: string): number | undefined {
-  const nanos = durationNanos(text);
+  const nanos = parseDurationNanos(text);
   return typeof nanos === 'string' ? undefined : Number(nanos) / 1e6;
 }
 

@@ -3,7 +3,7 @@
  * one byte per character and throws at characters beyond Latin-1, so each UTF-8 byte becomes one character.
  * Control characters are not removed, so Node.js still rejects them.
  */
-export function headerValue(text: string): string {
+export function encodeHeaderValue(text: string): string {
   return Buffer.from(text).toString('latin1');
 }
 

@@ -1,7 +1,7 @@
 export { waitForAbort } from './aborted.js';
 export { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError } from './document.js';
 export { findProgramIn } from './find-program.js';
-export { truncateCloseReason, headerValue, survivesHeader } from './header-value.js';
+export { truncateCloseReason, encodeHeaderValue, survivesHeader } from './header-value.js';
 export { Heap } from './heap.js';
 export { ObservedTime, observedTimeout } from './observed-time.js';
 export { installContainerNameLookup } from './real/container-names.adapter.js';
@@ -19,9 +19,9 @@ export { identityOf } from './real/network.adapter.js';
 export { resetSocket, surviveAcceptErrors } from './real/socket.adapter.js';
 export { realClock, realTimers } from './real/time.adapter.js';
 export type { DiskFaults } from './simulated/disk.js';
-export type { Flight, WireFaults } from './simulated/network.js';
+export type { InFlightMessage, WireFaults } from './simulated/network.js';
 export { createSimulation, Simulation, type SimulationOptions } from './simulated/simulation.js';
-export { findScript, resizeCommand, terminalCommand, terminalReport } from './terminal-command.js';
+export { findScriptUtility, resizeCommand, terminalCommand, terminalReport } from './terminal-command.js';
 export { timingsOf } from './timings.js';
 export {
   lineAt,

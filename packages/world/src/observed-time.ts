@@ -38,7 +38,7 @@ const checksPerTimeout = 10;
 export function observedTimeout(
   { clock, timers }: Pick<World, 'clock' | 'timers'>,
   timeoutMs: number,
-  expired: () => void,
+  onTimeout: () => void,
 ): Timer {
   const checkEveryMs = timeoutMs / checksPerTimeout;
   const observedTime = new ObservedTime(clock, checkEveryMs);
@@ -46,7 +46,7 @@ export function observedTimeout(
   const check = () => {
     const remainingMs = timeoutMs - observedTime.look();
     // Expires in an immediate, so that Node.js first reads any response that waits in a socket.
-    timer = remainingMs > 0 ? wait(remainingMs) : timers.setImmediate(expired);
+    timer = remainingMs > 0 ? wait(remainingMs) : timers.setImmediate(onTimeout);
   };
   const wait = (remainingMs: number) => timers.setTimeout(check, Math.min(checkEveryMs, remainingMs));
   timer = wait(timeoutMs);

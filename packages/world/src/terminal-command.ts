@@ -5,7 +5,7 @@ import type { Disk } from './world.js';
  * Returns the path of `script` for terminalCommand. It searches the system folders first, then `path`, which
  * is the PATH of the command to run. Rejects with an error that names the package if it is missing.
  */
-export async function findScript(disk: Pick<Disk, 'exists'>, path = ''): Promise<string> {
+export async function findScriptUtility(disk: Pick<Disk, 'exists'>, path = ''): Promise<string> {
   const absoluteFolders = path.split(':').filter((folder) => folder.startsWith('/'));
   const scriptPath = await findProgramIn(
     disk,

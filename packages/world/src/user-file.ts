@@ -53,7 +53,7 @@ export async function readUserFile(disk: Pick<Disk, 'readFile'>, path: string): 
  */
 export async function readPemFile(disk: Pick<Disk, 'readFile'>, path: string): Promise<string> {
   const bytes = await readUserBytes(disk, path);
-  return new TextDecoder(encodingOf(bytes)).decode(bytes);
+  return new TextDecoder(detectEncoding(bytes)).decode(bytes);
 }
 
 /**
@@ -105,13 +105,13 @@ function unexpectedTokenAt(text: string): number {
       return error instanceof SyntaxError && error.message.startsWith('Unexpected token');
     }
   };
-  let [good, invalidLength] = [0, text.length];
-  while (invalidLength - good > 1) {
-    const middle = Math.floor((good + invalidLength) / 2);
+  let [validLength, invalidLength] = [0, text.length];
+  while (invalidLength - validLength > 1) {
+    const middle = Math.floor((validLength + invalidLength) / 2);
     if (hasUnexpectedToken(middle)) invalidLength = middle;
-    else good = middle;
+    else validLength = middle;
   }
-  return good;
+  return validLength;
 }
 
 /** Returns the line of a position in a text. */
@@ -126,7 +126,7 @@ const utf8 = new TextDecoder('utf-8', { fatal: true });
  * encodings, from a text that names the cause and the line of the first wrong character.
  */
 export function decodeText(bytes: Uint8Array, createError: (reason: string, line: number) => Error): string {
-  const encoding = encodingOf(bytes);
+  const encoding = detectEncoding(bytes);
   try {
     const decoder = encoding === 'utf-8' ? utf8 : new TextDecoder(encoding, { fatal: true });
     return decoder.decode(bytes);
@@ -138,7 +138,7 @@ export function decodeText(bytes: Uint8Array, createError: (reason: string, line
   }
 }
 
-function encodingOf(bytes: Uint8Array): string {
+function detectEncoding(bytes: Uint8Array): string {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le';
   return bytes[0] === 0xfe && bytes[1] === 0xff ? 'utf-16be' : 'utf-8';
 }

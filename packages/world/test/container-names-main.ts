@@ -20,11 +20,11 @@ const zone: Record<string, number> = {
 
 const dnsServer = createSocket('udp4', (query, client) => {
   const nameEnd = query.indexOf(0, 12);
-  const host = zone[query.toString('latin1', 13, nameEnd).replace(/[^\w-]/g, '.')];
-  if (host === undefined) return;
+  const lastOctet = zone[query.toString('latin1', 13, nameEnd).replace(/[^\w-]/g, '.')];
+  if (lastOctet === undefined) return;
   // RFC 1035, section 4.1. The TTL is 600 s, like Docker's.
-  const header = [0x81, host === 0 ? 0x83 : 0x80, 0, 1, 0, host === 0 ? 0 : 1, 0, 0, 0, 0];
-  const answerRecord = host === 0 ? [] : [0xc0, 12, 0, 1, 0, 1, 0, 0, 2, 88, 0, 4, 127, 0, 0, host];
+  const header = [0x81, lastOctet === 0 ? 0x83 : 0x80, 0, 1, 0, lastOctet === 0 ? 0 : 1, 0, 0, 0, 0];
+  const answerRecord = lastOctet === 0 ? [] : [0xc0, 12, 0, 1, 0, 1, 0, 0, 2, 88, 0, 4, 127, 0, 0, lastOctet];
   const response = [...query.subarray(0, 2), ...header, ...query.subarray(12, nameEnd + 5), ...answerRecord];
   dnsServer.send(Buffer.from(response), client.port, client.address);
 });
@@ -37,17 +37,17 @@ function reach(host: string): Promise<string | undefined> {
   return once(socket, 'connect').then(() => socket.remoteAddress, codeOf);
 }
 
-const dead = Array.from({ length: 16 }, (_, index) => reach(`dead-${index}`));
+const deadLookups = Array.from({ length: 16 }, (_, index) => reach(`dead-${index}`));
 // Lookups of live names must finish while the lookups of dead names are still pending.
-const firstResult = await Promise.race([Promise.all([reach('alive'), reach('listed')]), ...dead]);
-const errorCodes = [...new Set(await Promise.all(dead))];
+const firstResult = await Promise.race([Promise.all([reach('alive'), reach('listed')]), ...deadLookups]);
+const errorCodes = [...new Set(await Promise.all(deadLookups))];
 // dead-0 has timed out before, so it gets a shorter timeout than a new name.
-const failsFirst = await Promise.race(['dead-new', 'dead-0'].map((name) => reach(name).then(() => name)));
+const firstFailedName = await Promise.race(['dead-new', 'dead-0'].map((name) => reach(name).then(() => name)));
 Object.assign(zone, { 'dead-0': 5, alive: 6 });
 const results = {
   first: firstResult,
   failures: errorCodes,
-  failsFirst,
+  failsFirst: firstFailedName,
   restarted: await reach('dead-0'),
   moved: await reach('alive'),
   searched: await reach('proxy'),

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { durationMs, durationNanos, periodMs } from '../src/duration.js';
+import { durationMs, parseDurationNanos, periodMs } from '../src/duration.js';
 
 t.test('durations are parsed as in Go', async (t) => {
   const valid = {
@@ -12,10 +12,10 @@ t.test('durations are parsed as in Go', async (t) => {
     '1μs': 0.001,
   };
   for (const [text, ms] of Object.entries(valid)) t.equal(durationMs(text), ms, text);
-  t.equal(durationNanos('-9223372036854775808ns'), -(2n ** 63n));
+  t.equal(parseDurationNanos('-9223372036854775808ns'), -(2n ** 63n));
   for (const text of ['', '-', 's', '.s', ' 1s', '9223372036854775808ns', '3000000h'])
-    t.equal(durationNanos(text), `time: invalid duration "${text}"`);
-  t.equal(durationNanos('1s2'), 'time: missing unit in duration "1s2"');
-  t.equal(durationNanos('1é'), 'time: unknown unit "\\xc3\\xa9" in duration "1\\xc3\\xa9"');
+    t.equal(parseDurationNanos(text), `time: invalid duration "${text}"`);
+  t.equal(parseDurationNanos('1s2'), 'time: missing unit in duration "1s2"');
+  t.equal(parseDurationNanos('1é'), 'time: unknown unit "\\xc3\\xa9" in duration "1\\xc3\\xa9"');
   t.strictSame(['1s', '-1s', '1d'].map(periodMs), [1_000, undefined, undefined]);
 });

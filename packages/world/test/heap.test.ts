@@ -23,23 +23,23 @@ t.test("pop() returns the smallest item, and the heap reports each item's curren
   fc.assert(
     fc.property(arbitraryOperations, (operations) => {
       const heap = setUp();
-      let expected: Item[] = [];
+      let expectedItems: Item[] = [];
       for (const [operation, value] of operations) {
-        const itemToRemove = expected[value % Math.max(1, expected.length)];
+        const itemToRemove = expectedItems[value % Math.max(1, expectedItems.length)];
         if (operation === 'push') {
           const item = { value, position: -1 };
           heap.push(item);
-          expected.push(item);
+          expectedItems.push(item);
         } else if (operation === 'pop') {
           const poppedItem = heap.pop();
-          if (poppedItem?.value !== expected.map((item) => item.value).sort((a, b) => a - b)[0]) return false;
-          expected = expected.filter((item) => item !== poppedItem);
+          if (poppedItem?.value !== expectedItems.map((item) => item.value).sort((a, b) => a - b)[0]) return false;
+          expectedItems = expectedItems.filter((item) => item !== poppedItem);
         } else if (itemToRemove !== undefined) {
           if (heap.removeAt(itemToRemove.position) !== itemToRemove) return false;
-          expected = expected.filter((item) => item !== itemToRemove);
+          expectedItems = expectedItems.filter((item) => item !== itemToRemove);
         }
-        const isPlaced = expected.every((item) => heap.values()[item.position] === item);
-        if (!isPlaced || heap.size !== expected.length) return false;
+        const isPlaced = expectedItems.every((item) => heap.values()[item.position] === item);
+        if (!isPlaced || heap.size !== expectedItems.length) return false;
       }
       return true;
     }),

@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import t from 'tap';
-import { truncateCloseReason, headerValue, requestUrl, serveHttpSafely } from '../src/index.js';
+import { truncateCloseReason, encodeHeaderValue, requestUrl, serveHttpSafely } from '../src/index.js';
 
 /** Sends `lines` as a request and resolves to the whole response. */
-async function exchange(port: number, lines: readonly string[]): Promise<string> {
+async function sendRawRequest(port: number, lines: readonly string[]): Promise<string> {
   const socket = connect({ host: '127.0.0.1', port });
   socket.write(`${lines.join('\r\n')}\r\n\r\n`);
   const responseChunks: string[] = [];
@@ -24,7 +24,7 @@ const plain = (path: string) => [`GET ${path} HTTP/1.1`, 'host: a', 'connection:
 
 t.test('an error in a handler affects only its own client', async (t) => {
   const reportedErrors: string[] = [];
-  const handle = ({ url }: IncomingMessage): Promise<void> => {
+  const failRequest = ({ url }: IncomingMessage): Promise<void> => {
     if (url === '/late') return Promise.reject(new Error('late'));
     throw new Error('at once');
   };
@@ -32,11 +32,11 @@ t.test('an error in a handler affects only its own client', async (t) => {
   serveHttpSafely(server, {
     request: (request, response) => {
       if (request.url === '/begun') response.writeHead(200).write('x');
-      return handle(request);
+      return failRequest(request);
     },
     upgrade: (request, socket) => {
       if (request.url === '/begun') socket.write('HTTP/1.1 101 Switching Protocols\r\n\r\n');
-      return handle(request);
+      return failRequest(request);
     },
     onError: (error) => reportedErrors.push(String(error)),
   });
@@ -46,15 +46,15 @@ t.test('an error in a handler affects only its own client', async (t) => {
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
   for (const path of ['/', '/late']) {
-    t.match(await exchange(port, plain(path)), /^HTTP\/1.1 400 /, path);
-    t.match(await exchange(port, upgrade(path)), /^HTTP\/1.1 400 /, `upgrade of ${path}`);
+    t.match(await sendRawRequest(port, plain(path)), /^HTTP\/1.1 400 /, path);
+    t.match(await sendRawRequest(port, upgrade(path)), /^HTTP\/1.1 400 /, `upgrade of ${path}`);
   }
-  t.notMatch(await exchange(port, plain('/begun')), /400/, 'a response that has begun is cut off');
-  t.notMatch(await exchange(port, upgrade('/begun')), /400/);
+  t.notMatch(await sendRawRequest(port, plain('/begun')), /400/, 'a response that has begun is cut off');
+  t.notMatch(await sendRawRequest(port, upgrade('/begun')), /400/);
   t.equal(reportedErrors.length, 6, 'each failure is reported');
-  t.match(await exchange(port, ['no request']), /^HTTP\/1.1 400 /);
-  // `exchange` rejects if the connection is reset.
-  t.match(await exchange(port, plain(`/${'x'.repeat(8 * 2 ** 20)}`)), /^HTTP\/1.1 431 /, 'a long URL');
+  t.match(await sendRawRequest(port, ['no request']), /^HTTP\/1.1 400 /);
+  // `sendRawRequest` rejects if the connection is reset.
+  t.match(await sendRawRequest(port, plain(`/${'x'.repeat(8 * 2 ** 20)}`)), /^HTTP\/1.1 431 /, 'a long URL');
 });
 
 t.test('unusual request targets are parsed as paths', async (t) => {
@@ -69,7 +69,7 @@ t.test('unusual request targets are parsed as paths', async (t) => {
 });
 
 t.test('header values are encoded as UTF-8, and close reasons are cut between characters', async (t) => {
-  t.equal(Buffer.from(headerValue('Zoë 漢'), 'latin1').toString(), 'Zoë 漢');
+  t.equal(Buffer.from(encodeHeaderValue('Zoë 漢'), 'latin1').toString(), 'Zoë 漢');
   t.equal(truncateCloseReason('short'), 'short');
   t.equal(truncateCloseReason('漢'.repeat(100)), '漢'.repeat(41));
 });

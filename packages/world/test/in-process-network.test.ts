@@ -44,12 +44,12 @@ const send = (connection: Connection, ...parts: string[]) =>
 
 async function connectPair(overrides: Partial<ListenOptions> = {}) {
   const network = createInProcessNetwork(timers);
-  const acceptedConnections: { connection: Connection; heard: ReceivedEvents }[] = [];
+  const acceptedConnections: { connection: Connection; received: ReceivedEvents }[] = [];
   const listener = await network.listen({
     address,
     tls: tls('server'),
     messageBytesMax: 100,
-    accept: (connection) => acceptedConnections.push({ connection, heard: listenTo(connection) }),
+    accept: (connection) => acceptedConnections.push({ connection, received: listenTo(connection) }),
     ...overrides,
   });
   const client = await network.connect({ ...connectOptions, address: listener.address });
@@ -65,15 +65,15 @@ const errorCodeOf = async (attempt: Promise<unknown>) =>
   );
 
 t.test("messages arrive completely, in order and asynchronously, with the sender's identity", async (t) => {
-  const { client, heard, server } = await connectPair();
+  const { client, heard: received, server } = await connectPair();
   send(client, 'a', 'b');
   send(client, 'c');
   send(server.connection, 'd');
-  t.strictSame(server.heard.messages, [], 'messages are not delivered synchronously');
+  t.strictSame(server.received.messages, [], 'messages are not delivered synchronously');
   t.equal(client.bufferedBytes, 3);
   await runEventLoop();
-  t.strictSame(server.heard.messages, ['ab', 'c']);
-  t.strictSame(heard.messages, ['d']);
+  t.strictSame(server.received.messages, ['ab', 'c']);
+  t.strictSame(received.messages, ['d']);
   t.equal(client.bufferedBytes, 0);
   t.equal(server.connection.peer.commonName, 'client');
   t.equal(client.peer.commonName, 'server');

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, fstatSync } from 'node:fs';
 import t from 'tap';
-import { createRealWorld, createSimulation, findScript, type InteractiveProcess } from '../src/index.js';
+import { createRealWorld, createSimulation, findScriptUtility, type InteractiveProcess } from '../src/index.js';
 import { openAnonymousPipes } from '../src/real/pipes.adapter.js';
 
 const world = createRealWorld({ host: 'test' });
@@ -69,11 +69,11 @@ t.test('a shell that creates no pipes is named in the error', async (t) => {
 t.test('a command waits while nobody reads its output', async (t) => {
   const child = await startShell('head -c 3000000 /dev/zero; echo done >&2');
   const stderr = child.stderr[Symbol.asyncIterator]();
-  const early = await Promise.race([
+  const stateBeforeReading = await Promise.race([
     stderr.next().then(() => 'done'),
     world.timers.sleep(300).then(() => 'waits'),
   ]);
-  t.equal(early, 'waits');
+  t.equal(stateBeforeReading, 'waits');
   t.equal((await readAll(child.stdout)).length, 3_000_000);
   t.equal((await child.exited).exitCode, 0);
 });
@@ -123,8 +123,8 @@ t.test('a terminal does not depend on the PATH of its command', async (t) => {
 
 t.test('if the script utility is missing, the error names the package to install', async (t) => {
   const disk = { exists: async (path: string) => path === '/opt/bin/script' };
-  t.equal(await findScript(disk, '/sbin:/opt/bin'), '/opt/bin/script');
-  await t.rejects(findScript(disk, '/sbin'), /needs the program script .*bsdutils.*util-linux-script/);
+  t.equal(await findScriptUtility(disk, '/sbin:/opt/bin'), '/opt/bin/script');
+  await t.rejects(findScriptUtility(disk, '/sbin'), /needs the program script .*bsdutils.*util-linux-script/);
 });
 
 t.test('a killed terminal leaves no processes behind', async (t) => {

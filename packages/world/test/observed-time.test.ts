@@ -24,17 +24,17 @@ t.test('ObservedTime counts a long stall of its process as a single check interv
 t.test('observedTimeout does not count the time during which its process was paused', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('observer');
-  let expiredMs = 0;
+  let expiredAfterMs = 0;
   const startTimeout = () => {
     const startedAtMs = simulation.nowMs;
-    expiredMs = 0;
+    expiredAfterMs = 0;
     return observedTimeout(world, 1_000, () => {
-      expiredMs = Math.round(simulation.nowMs - startedAtMs);
+      expiredAfterMs = Math.round(simulation.nowMs - startedAtMs);
     });
   };
   startTimeout();
   await advanceTime(simulation, 2_000);
-  t.ok(expiredMs >= 1_000 && expiredMs < 1_020, `on time: after ${expiredMs} ms`);
+  t.ok(expiredAfterMs >= 1_000 && expiredAfterMs < 1_020, `on time: after ${expiredAfterMs} ms`);
 
   startTimeout();
   await advanceTime(simulation, 250);
@@ -42,11 +42,11 @@ t.test('observedTimeout does not count the time during which its process was pau
   await advanceTime(simulation, 5_000);
   simulation.resume('observer');
   await advanceTime(simulation, 500);
-  t.equal(expiredMs, 0, 'no timeout right after the observer resumes');
+  t.equal(expiredAfterMs, 0, 'no timeout right after the observer resumes');
   await advanceTime(simulation, 1_000);
-  t.ok(expiredMs > 5_500, `after ${expiredMs} ms`);
+  t.ok(expiredAfterMs > 5_500, `after ${expiredAfterMs} ms`);
 
   startTimeout().cancel();
   await advanceTime(simulation, 5_000);
-  t.equal(expiredMs, 0, 'canceled');
+  t.equal(expiredAfterMs, 0, 'canceled');
 });

@@ -2,12 +2,12 @@ import t from 'tap';
 import { realTimers } from '../src/real/time.adapter.js';
 
 t.test('a timer of more than 24 days does not fire immediately', async (t) => {
-  const due: string[] = [];
+  const firedTimers: string[] = [];
   const stop = new AbortController();
-  const long = realTimers.setTimeout(() => due.push('timer'), 2 ** 31);
-  const slept = realTimers.sleep(2 ** 40, stop.signal).then(() => due.push('sleep'));
+  const long = realTimers.setTimeout(() => firedTimers.push('timer'), 2 ** 31);
+  const slept = realTimers.sleep(2 ** 40, stop.signal).then(() => firedTimers.push('sleep'));
   await realTimers.sleep(20);
-  t.strictSame(due, []);
+  t.strictSame(firedTimers, []);
   long.cancel();
   stop.abort(new Error('enough'));
   await t.rejects(slept, { message: 'enough' });

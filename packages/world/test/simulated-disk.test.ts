@@ -5,7 +5,7 @@ const toBytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const seeds = Array.from({ length: 40 }, (_, seed) => seed);
 
 /** Runs `body` with the disk of host "a", and advances virtual time until `body` finishes. */
-async function drive<T>(simulation: Simulation, body: (disk: Disk) => Promise<T>): Promise<T> {
+async function runWithDisk<T>(simulation: Simulation, body: (disk: Disk) => Promise<T>): Promise<T> {
   let isSettled = false;
   const completion = body(simulation.world('a').disk).finally(() => {
     isSettled = true;
@@ -21,9 +21,9 @@ async function collectCrashOutcomes<T>(prepare: (disk: Disk) => Promise<unknown>
   const outcomes: T[] = [];
   for (const seed of seeds) {
     const simulation = createSimulation({ seed });
-    await drive(simulation, prepare);
+    await runWithDisk(simulation, prepare);
     simulation.crash('a');
-    outcomes.push(await drive(simulation, inspect));
+    outcomes.push(await runWithDisk(simulation, inspect));
   }
   return outcomes;
 }
@@ -82,12 +82,12 @@ t.test('after a power cut, an atomic write is there completely or not at all', a
   const outcomes = new Set<string>();
   for (const seed of seeds) {
     const simulation = createSimulation({ seed });
-    await drive(simulation, (disk) => disk.writeFileAtomic('d/file', 'old'));
+    await runWithDisk(simulation, (disk) => disk.writeFileAtomic('d/file', 'old'));
     const { disk } = simulation.world('a');
     disk.writeFileAtomic('d/file', 'new').catch(() => undefined);
     await simulation.run({ untilMs: simulation.nowMs + seed / 20 });
     simulation.crash('a');
-    outcomes.add(await drive(simulation, readTestFile));
+    outcomes.add(await runWithDisk(simulation, readTestFile));
   }
   t.strictSame(outcomes, new Set(['old', 'new']));
 });
@@ -112,7 +112,7 @@ t.test(
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const faults = simulation.diskFaults('a');
-    await drive(simulation, async (disk) => {
+    await runWithDisk(simulation, async (disk) => {
       const file = await createSyncedFile(disk, 'here');
       faults.full = true;
       t.equal(await disk.freeBytes('d'), 0);

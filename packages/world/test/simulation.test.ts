@@ -11,14 +11,14 @@ function tls(commonName: string): TlsMaterial {
 }
 
 /** Advances virtual time until the body is done. */
-async function drive<T>(simulation: Simulation, body: () => Promise<T>): Promise<T> {
+async function runUntilDone<T>(simulation: Simulation, body: () => Promise<T>): Promise<T> {
   let isSettled = false;
   const completion = body().finally(() => {
     isSettled = true;
   });
   completion.catch(() => undefined);
-  const finished = await simulation.run({ untilMs: simulation.nowMs + 60_000, until: () => isSettled });
-  if (!finished) throw new Error('not done after a virtual minute');
+  const hasFinished = await simulation.run({ untilMs: simulation.nowMs + 60_000, until: () => isSettled });
+  if (!hasFinished) throw new Error('not done after a virtual minute');
   return completion;
 }
 
@@ -31,24 +31,24 @@ interface Pair {
 async function connectPair(simulation: Simulation): Promise<Pair> {
   const received: string[] = [];
   const closeEvents: string[] = [];
-  const handlers = (who: string) => ({
+  const createHandlers = (who: string) => ({
     message: (data: Uint8Array) => void received.push(toText(data)),
     drain: () => {},
     close: (code: number) => void closeEvents.push(`${who} ${code}`),
   });
   const server = simulation.world('b');
   const listening = { address: { host: 'b', port: 1 }, tls: tls('b'), messageBytesMax: 1000 };
-  const client = await drive(simulation, async () => {
-    await server.network.listen({ ...listening, accept: (end) => end.start(handlers('server')) });
+  const client = await runUntilDone(simulation, async () => {
+    await server.network.listen({ ...listening, accept: (end) => end.start(createHandlers('server')) });
     return simulation.world('a').network.connect({ ...listening, tls: tls('a'), timeoutMs: 1000 });
   });
-  client.start(handlers('client'));
+  client.start(createHandlers('client'));
   return { client, received, closeEvents };
 }
 
 const advanceTime = (simulation: Simulation, ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
 
-async function faultyRun(seed: number): Promise<{ hash: string; received: string[] }> {
+async function runWithFaults(seed: number): Promise<{ hash: string; received: string[] }> {
   const simulation = createSimulation({ seed });
   const { client, received } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { lossRate: 0.3, duplicateRate: 0.3, reorderRate: 0.5 });
@@ -58,50 +58,50 @@ async function faultyRun(seed: number): Promise<{ hash: string; received: string
 }
 
 t.test('the same seed always gives the same run, and a different seed gives a different run', async (t) => {
-  const firstRun = await faultyRun(7);
-  t.strictSame(await faultyRun(7), firstRun);
-  t.not((await faultyRun(8)).hash, firstRun.hash);
+  const firstRun = await runWithFaults(7);
+  t.strictSame(await runWithFaults(7), firstRun);
+  t.not((await runWithFaults(8)).hash, firstRun.hash);
 });
 
 t.test('timers fire in the order of their time, then of their creation', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { timers, clock } = simulation.world('a');
-  const fired: string[] = [];
-  const note = (name: string) => () => void fired.push(`${name}@${clock.monotonicMs()}`);
+  const firings: string[] = [];
+  const note = (name: string) => () => void firings.push(`${name}@${clock.monotonicMs()}`);
   timers.setTimeout(note('late'), 20);
   timers.setTimeout(note('early'), 10);
   timers.setTimeout(note('early too'), 10);
   timers.setImmediate(note('now'));
   await advanceTime(simulation, 100);
-  t.strictSame(fired, ['now@0', 'early@10', 'early too@10', 'late@20']);
+  t.strictSame(firings, ['now@0', 'early@10', 'early too@10', 'late@20']);
   t.equal(simulation.nowMs <= 100, true);
 });
 
 t.test('a cancelled timer does not fire, even if it is cancelled between two calls of run()', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { timers } = simulation.world('a');
-  const fired: string[] = [];
-  const timer = timers.setTimeout(() => void fired.push('cancelled'), 50);
-  timers.setTimeout(() => void fired.push('kept'), 50);
+  const firings: string[] = [];
+  const timer = timers.setTimeout(() => void firings.push('cancelled'), 50);
+  timers.setTimeout(() => void firings.push('kept'), 50);
   await advanceTime(simulation, 10);
   timer.cancel();
   timer.cancel();
   await advanceTime(simulation, 100);
-  t.strictSame(fired, ['kept']);
+  t.strictSame(firings, ['kept']);
 });
 
 t.test('an interval repeats until it is cancelled; a tick due during a pause runs on resume', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { timers, clock } = simulation.world('a');
-  const fired: number[] = [];
+  const firings: number[] = [];
   const interval = timers.setInterval(() => {
-    fired.push(clock.monotonicMs());
-    if (fired.length === 3) interval.cancel();
+    firings.push(clock.monotonicMs());
+    if (firings.length === 3) interval.cancel();
   }, 10);
   simulation.schedule(15, () => simulation.pause('a'));
   simulation.schedule(45, () => simulation.resume('a'));
   await advanceTime(simulation, 200);
-  t.strictSame(fired, [10, 45, 55]);
+  t.strictSame(firings, [10, 45, 55]);
 });
 
 t.test('datagrams get lost, duplicated and reordered', async (t) => {
@@ -165,7 +165,7 @@ t.test('a link that stays blocked breaks existing connections, and new connectio
   await advanceTime(simulation, 10_000);
   t.strictSame(closeEvents.toSorted(), ['client 1006', 'server 1006']);
   const connectOptions = { address: { host: 'b', port: 1 }, tls: tls('a'), messageBytesMax: 1000, timeoutMs: 500 };
-  const connect = () => drive(simulation, () => simulation.world('a').network.connect(connectOptions));
+  const connect = () => runUntilDone(simulation, () => simulation.world('a').network.connect(connectOptions));
   await t.rejects(connect(), { code: 'timeout' });
   simulation.network.heal();
   simulation.crash('b');
@@ -187,7 +187,7 @@ t.test('child processes exit by signal or by themselves, and a power cut removes
   simulation.processes('a').define('work', { exitCode: 3, runMs: 20 });
   const spawn = (command: string) =>
     simulation.world('a').processes.spawn({ command, args: [], env: {}, workingDirectory: '/' });
-  await drive(simulation, async () => {
+  await runUntilDone(simulation, async () => {
     const { processes } = simulation.world('a');
     const child = await spawn('serve');
     const reference = await processes.reference(child.pid);
@@ -213,9 +213,9 @@ t.test('a crashed server is garbage-collected even if a client references its co
     await simulation.world('b').network.listen({ ...listening, accept: (end) => end.start(handlers) });
     return new WeakRef(handlers);
   };
-  const server = await drive(simulation, serve);
+  const server = await runUntilDone(simulation, serve);
   const { network } = simulation.world('a');
-  const client = await drive(simulation, () => network.connect({ ...listening, timeoutMs: 1000 }));
+  const client = await runUntilDone(simulation, () => network.connect({ ...listening, timeoutMs: 1000 }));
   simulation.crash('b');
   await advanceTime(simulation, 1000);
   await new Promise(setImmediate);

@@ -27,7 +27,7 @@ export interface HandlerDependencies {
   /** Address of this API for clients outside the cluster: `HOST:PORT`. */
   readonly externalHost: string;
   readonly health: HealthChecks;
-  readonly flow: FlowControl;
+  readonly flowControl: FlowControl;
   /** Injected API faults. */
   readonly faults: ApiFaults;
   readonly metrics: Metrics;

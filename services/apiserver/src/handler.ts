@@ -47,7 +47,7 @@ import type { RequestScope } from './request/scope.js';
 import {
   createRequestState,
   errorReply,
-  finish,
+  finishRequest,
   type RequestState,
   recordKind,
   streamedSubresources,
@@ -77,7 +77,7 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
     try {
       // 1. Determine the user and the priority level.
       call = applyImpersonation(dependencies.context.world, dependencies.authorizer, received, info);
-      state.flow = dependencies.flow.classify(call.user, info);
+      state.flow = dependencies.flowControl.classify(call.user, info);
 
       // 2. Authorize.
       if (info.resource) authorizeRequest(dependencies.authorizer, call, info, state.audit?.annotate);
@@ -88,8 +88,8 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
       if (extension === undefined) call = await withBody(call, info, share);
 
       // 4. Apply injected faults.
-      state.faulty = dependencies.faults.interceptRequest(call, info);
-      if (state.faulty !== undefined) await state.faulty.beforeRequest();
+      state.faultyRequest = dependencies.faults.interceptRequest(call, info);
+      if (state.faultyRequest !== undefined) await state.faultyRequest.beforeRequest();
 
       // 5. Wait for seats (priority and fairness).
       const seats = takeSeats(dependencies, state, call);
@@ -101,9 +101,9 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
       const response = await (state.long ? pendingReply : withTimeout(dependencies, pendingReply, timeoutMs));
 
       // 7. Let flow control count a streamed body, record metrics and audit events, add the common headers.
-      return finish(dependencies, state, call, trackStreams(dependencies, state, response, timeoutMs));
+      return finishRequest(dependencies, state, call, trackStreams(dependencies, state, response, timeoutMs));
     } catch (error) {
-      return finish(dependencies, state, call, errorReply(dependencies, received, error));
+      return finishRequest(dependencies, state, call, errorReply(dependencies, received, error));
     } finally {
       state.releaseSeats();
       share.release();
@@ -128,7 +128,7 @@ async function route(
   call: ApiCall,
   state: RequestState,
 ): Promise<ApiReply> {
-  const { info, warnings, faulty, audit } = state;
+  const { info, warnings, faultyRequest, audit } = state;
   const { world } = dependencies.context;
   const warn = (text: string) => void warnings.push(text);
   if (!info.resource) return nonResource(dependencies, call, info.path);
@@ -177,13 +177,13 @@ async function route(
   switch (info.verb) {
     case 'list':
       checkPartialForm(form, kind, 'list');
-      return listObjects({ storage, kind, namespace, call, form, warn, stale: faulty });
+      return listObjects({ storage, kind, namespace, call, form, warn, stale: faultyRequest });
     case 'watch': {
       const sent = dependencies.apiMetrics.watchEvents(kind);
       const { tracer } = dependencies.context.telemetry;
       const openGate: WatchDependencies['openGate'] = (outlet) =>
-        dependencies.faults.watch(call, info, faulty?.request, outlet);
-      const watching = { world, storage, sent, tracer, openGate, stale: faulty };
+        dependencies.faults.watch(call, info, faultyRequest?.request, outlet);
+      const watching = { world, storage, sent, tracer, openGate, stale: faultyRequest };
       return watch(watching, kind, { namespace, name }, call, form);
     }
     case 'get':

@@ -1,13 +1,13 @@
 import { ApiError, groupVersions } from '@kubelab/api';
 import { annotateDecision } from './auth/authorize-request.js';
-import { discovery } from './endpoints/discovery.js';
+import { serveDiscovery } from './endpoints/discovery.js';
 import { pacingContext } from './endpoints/list.js';
-import { health, isHealth } from './endpoints/monitoring/health.js';
+import { serveHealth, isHealth } from './endpoints/monitoring/health.js';
 import { jsonForm, reply, textReply } from './endpoints/negotiate.js';
 import { notServed } from './endpoints/not-served.js';
 import { openApi } from './endpoints/openapi.js';
 import type { HandlerDependencies } from './handler-dependencies.js';
-import { documentsWith } from './openapi/documents.js';
+import { combineDocuments } from './openapi/documents.js';
 import type { ApiCall, ApiReply } from './request/contract.js';
 import type { Annotate } from './request/scope.js';
 import { Pace } from './storage/pace.js';
@@ -41,15 +41,15 @@ export async function nonResource(
   // of steps, and on a busy server, yielding after each step would add up to a minute.
   const pace = new Pace(pacingContext(dependencies.apiObjects.storage));
   const turn = async () => {
-    if (pace.due) await pace.pause();
+    if (pace.isUsedUp) await pace.pause();
   };
   // An installed metrics-server replaces all built-in versions of metrics.k8s.io, even if it serves only one
   // version.
   const usage = apiServices.find('/apis/metrics.k8s.io/v1beta1') ? [] : dependencies.usage.groupVersions;
   const response =
-    health(dependencies.health, call, path) ??
-    discovery(call, path, apiServices.discovered([...customResources.discovered(), ...usage])) ??
-    (await openApi(call, path, turn, () => documentsWith(world, apiServices.documents(customResources.documents()))));
+    serveHealth(dependencies.health, call, path) ??
+    serveDiscovery(call, path, apiServices.discoveryVersions([...customResources.discoveryVersions(), ...usage])) ??
+    (await openApi(call, path, turn, () => combineDocuments(world, apiServices.mergeDocuments(customResources.documents()))));
   if (response !== undefined) return response;
   const keysReply = tokenKeys(dependencies, path);
   if (keysReply !== undefined) return keysReply;

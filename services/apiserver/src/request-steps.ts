@@ -3,7 +3,7 @@ import type { Span } from '@kubelab/telemetry';
 import { messageOf } from '@kubelab/world/helpers';
 import type { RequestAudit } from './audit/auditor.js';
 import { auditIdOf } from './audit/event-fields.js';
-import { held, holdSeatsUntilRead, releaseOnClose } from './endpoints/held-streams.js';
+import { holdWhileReading, holdSeatsUntilRead, releaseOnClose } from './endpoints/held-streams.js';
 import { errorForm, reply } from './endpoints/negotiate.js';
 import { warningHeader } from './endpoints/warning-header.js';
 import type { FaultyRequest } from './faults/faulty-request.js';
@@ -12,9 +12,9 @@ import type { Release } from './flow/priority-level.js';
 import type { HandlerDependencies } from './handler-dependencies.js';
 import type { BodyReservation } from './request/body-memory.js';
 import type { ApiCall, ApiReply } from './request/contract.js';
-import { discard } from './request/gather.js';
+import { discardBody } from './request/gather.js';
 import { type RequestInfo, requestInfo } from './request/request-info.js';
-import { startRequestSpan, endRequest } from './request/request-span.js';
+import { startRequestSpan, endRequestSpan } from './request/request-span.js';
 import { withRequestTimeout } from './request/request-timeout.js';
 import type { AcceptedWrite } from './request/scope.js';
 import { asStatus } from './storage/storage.js';
@@ -39,7 +39,7 @@ export interface RequestState {
   /** Undefined until the user is known. */
   flow: Flow | undefined;
   /** Undefined unless faults are injected or requests are observed. */
-  faulty: FaultyRequest | undefined;
+  faultyRequest: FaultyRequest | undefined;
   /** The handler calls this when it returns. */
   releaseSeats: Release;
 }
@@ -65,7 +65,7 @@ export function createRequestState({ context, auditor }: HandlerDependencies, ca
     long,
     span,
     flow: undefined,
-    faulty: undefined,
+    faultyRequest: undefined,
     releaseSeats: noSeats,
   };
 }
@@ -76,7 +76,7 @@ export function recordKind({ apiMetrics }: HandlerDependencies, state: RequestSt
   if (kind.deprecation === undefined) return;
   state.warnings.push(kind.deprecation);
   state.audit?.annotate('k8s.io/deprecated', 'true');
-  apiMetrics.deprecated(state);
+  apiMetrics.recordDeprecated(state);
 }
 
 /** Limit for reviews, which all authenticated users may send: parsing a megabyte of YAML takes a second. */
@@ -102,10 +102,10 @@ export function takeSeats(
   { info, long, flow }: RequestState,
   { user, query, signal }: ApiCall,
 ): Release | Promise<Release> {
-  if (long) dependencies.flow.assertStreamCapacity();
+  if (long) dependencies.flowControl.assertStreamCapacity();
   // Streams other than watches need no seats, like in Kubernetes.
   if (long && info.verb !== 'watch') return noSeats;
-  return dependencies.flow.takeSeats(flow, { user, info, query, signal });
+  return dependencies.flowControl.takeSeats(flow, { user, info, query, signal });
 }
 
 /** Rejects with Timeout (504) after `timeoutMs`. The body of a response that arrives later is discarded. */
@@ -115,7 +115,7 @@ export function withTimeout(
   timeoutMs: number,
 ): Promise<ApiReply> {
   return withRequestTimeout(dependencies.context.world, timeoutMs, pendingReply).catch((error: unknown) => {
-    void pendingReply.then(({ body }) => discard(body)).catch(() => undefined);
+    void pendingReply.then(({ body }) => discardBody(body)).catch(() => undefined);
     throw error;
   });
 }
@@ -125,7 +125,7 @@ export function withTimeout(
  * request's seats until it has been read. Other streams and upgraded connections count as open streams.
  */
 export function trackStreams(
-  { context, flow, apiMetrics }: HandlerDependencies,
+  { context, flowControl, apiMetrics }: HandlerDependencies,
   state: RequestState,
   response: ApiReply,
   timeoutMs: number,
@@ -138,11 +138,11 @@ export function trackStreams(
     return { ...response, body: holdSeatsUntilRead(context.world, apiMetrics.measured(state, body), holdOptions) };
   }
   if (body instanceof Uint8Array && upgrade === undefined) return response;
-  const hold = () => apiMetrics.trackLongRunning(state, flow.hold());
+  const trackStream = () => apiMetrics.trackLongRunning(state, flowControl.trackStream());
   return {
     ...response,
-    ...(body instanceof Uint8Array ? {} : { body: held(body, hold) }),
-    ...(upgrade === undefined ? {} : { upgrade: releaseOnClose(upgrade, hold()) }),
+    ...(body instanceof Uint8Array ? {} : { body: holdWhileReading(body, trackStream) }),
+    ...(upgrade === undefined ? {} : { upgrade: releaseOnClose(upgrade, trackStream()) }),
   };
 }
 
@@ -170,15 +170,15 @@ export function errorReply(dependencies: HandlerDependencies, call: ApiCall, thr
  * Ends the span, records metrics and audit events, adds the common headers, and applies injected faults to
  * the response. `call` has the impersonated user and the body, if the request came that far.
  */
-export function finish(
+export function finishRequest(
   dependencies: HandlerDependencies,
   state: RequestState,
   call: ApiCall,
   response: ApiReply,
 ): ApiReply | Promise<ApiReply> {
-  const { warnings, startedMs, long, audit, faulty } = state;
+  const { warnings, startedMs, long, audit, faultyRequest } = state;
   const { world } = dependencies.context;
-  endRequest(state, call, response);
+  endRequestSpan(state, call, response);
   dependencies.apiMetrics.recordRequest(state, response, (world.clock.monotonicMs() - startedMs) / 1000);
   const headers: Record<string, string> = {
     'audit-id': auditIdOf(call),
@@ -190,6 +190,6 @@ export function finish(
   const warning = warningHeader(warnings);
   if (warning !== undefined) headers.warning = warning;
   const fullReply = { served: { call, writes: state.writes }, ...response, headers };
-  if (audit === undefined) return faulty?.beforeResponse(fullReply) ?? fullReply;
-  return audit.recordResponse(call, fullReply, long).then((auditedReply) => faulty?.beforeResponse(auditedReply) ?? auditedReply);
+  if (audit === undefined) return faultyRequest?.beforeResponse(fullReply) ?? fullReply;
+  return audit.recordResponse(call, fullReply, long).then((auditedReply) => faultyRequest?.beforeResponse(auditedReply) ?? auditedReply);
 }

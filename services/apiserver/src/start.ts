@@ -18,8 +18,8 @@ import { slowRequests } from './availability/slow-requests.js';
 import { CustomResources } from './crd/custom-resources.js';
 import { type ClusterDialer, createClusterDialer, openTarget } from './endpoints/cluster-dialer.js';
 import { createAboutPages } from './endpoints/monitoring/about.js';
-import { GateMetrics } from './endpoints/monitoring/gate-metrics.js';
-import { healthChecks } from './endpoints/monitoring/health.js';
+import { AccessMetrics } from './endpoints/monitoring/gate-metrics.js';
+import { createHealthChecks } from './endpoints/monitoring/health.js';
 import { ApiMetrics, meteredStore, registerScrapeTimeMetrics } from './endpoints/monitoring/metrics.js';
 import { MetricsApi } from './endpoints/monitoring/metrics-api.js';
 import { ApiFaults } from './faults/api-faults.js';
@@ -158,9 +158,9 @@ function createStorage(world: World, config: ApiserverConfig, store: Store) {
 function createObjectLayer(
   world: World,
   config: ApiserverConfig,
-  dependencies: { storage: Storage; authorizer: Authorizer; services: ServiceAllocator; gates: GateMetrics },
+  dependencies: { storage: Storage; authorizer: Authorizer; services: ServiceAllocator; gates: AccessMetrics },
 ) {
-  const { storage, authorizer, services, gates } = dependencies;
+  const { storage, authorizer, services, gates: accessMetrics } = dependencies;
   const webhooks = new WebhookConnections(world.timers, (address) => dial(address).then(openTarget));
   const { defaultTolerationSeconds, callWebhook = webhooks.call } = config;
   const { log } = config.telemetry;
@@ -172,9 +172,9 @@ function createObjectLayer(
     customKind: (...gvk) => custom.kindOf(...gvk),
     groupVersions: () => custom.groupVersions(),
   };
-  const admission = new Admission(storage, options, gates.admission);
+  const admission = new Admission(storage, options, accessMetrics.admission);
   const apiObjects = new ApiObjects(storage, admission, strategies({ services, storage }));
-  const custom = new CustomResources(world, apiObjects, log, { callWebhook, timeRules: gates.timeRules });
+  const custom = new CustomResources(world, apiObjects, log, { callWebhook, timeRules: accessMetrics.timeRules });
   const controllers = [flowSchemaStatusController, policyStatusController, ipAddressRepairController].map((make) =>
     make({ world, storage, log }, apiObjects, options),
   );
@@ -231,15 +231,15 @@ export async function serveApiserver(
 ): Promise<RunningApiserver> {
   const { telemetry, tls, name, secureTls = tls, frontProxy = tls } = config;
   const context: WireContext = { world, telemetry, links: config.links };
-  const { metrics, storage, flow } = createStorage(world, config, store);
+  const { metrics, storage, flow: flowControl } = createStorage(world, config, store);
   const services = new ServiceAllocator(world, storage, config.serviceCidr, config.nodePorts);
-  const gates = new GateMetrics(world, metrics);
-  const authorizer = new Authorizer(storage, (by) => gates.countAllowed(by), config.authorizationModes);
+  const accessMetrics = new AccessMetrics(world, metrics);
+  const authorizer = new Authorizer(storage, (by) => accessMetrics.countAllowed(by), config.authorizationModes);
   const tokens = new Tokens(world, storage, config.tokens ?? defaultTokenConfig());
-  const { checks: controllers, ...objectLayer } = createObjectLayer(world, config, { storage, authorizer, services, gates });
+  const { checks: controllers, ...objectLayer } = createObjectLayer(world, config, { storage, authorizer, services, gates: accessMetrics });
   const { apiObjects, custom: customResources } = objectLayer;
   const apiServices = new ApiServices({ context, tls, clientCaPem: secureTls.caPem, frontProxy, ...objectLayer });
-  const boundAddress = () => https.address;
+  const boundAddress = () => httpsServer.address;
   const bootstrap = createBootstrap(world, config, { apiObjects, services, apiServices }, boundAddress);
   let stopping = false;
   const storeResponds = () => storage.ready && apiServices.synced && bootstrap.storeResponds;
@@ -254,7 +254,7 @@ export async function serveApiserver(
     customResources,
     apiServices,
     authorizer,
-    flow,
+    flowControl,
     metrics,
     tokens,
     faults,
@@ -263,7 +263,7 @@ export async function serveApiserver(
     externalHost: `${config.advertise.host}:${config.advertise.port}`,
     log: telemetry.log,
     aboutPages: createAboutPages(world, config.flags),
-    health: healthChecks({
+    health: createHealthChecks({
       etcd: storeResponds,
       'poststarthook/bootstrap': () => bootstrap.isReady,
       shutdown: () => !stopping,
@@ -272,8 +272,8 @@ export async function serveApiserver(
   const tracedChangesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
   const changes = new WriteTraceSampler(world.clock, tracedChangesMax);
   const transportOptions = { world, auditor, tracer: telemetry.tracer, changes };
-  const identify = (credentials: Credentials) => gates.countAuthentication(authenticate(tokens, credentials));
-  const https = await (config.serveSecure ?? serveHttps)({
+  const identify = (credentials: Credentials) => accessMetrics.countAuthentication(authenticate(tokens, credentials));
+  const httpsServer = await (config.serveSecure ?? serveHttps)({
     ...transportOptions,
     address: config.secureListen,
     tls: secureTls,
@@ -289,21 +289,21 @@ export async function serveApiserver(
   storage.start();
   void storage.loadRemainingKinds();
   if (config.isReader !== true) bootstrap.start();
-  const backgroundTasks = [customResources, apiServices, flow, ...controllers];
+  const backgroundTasks = [customResources, apiServices, flowControl, ...controllers];
   for (const task of backgroundTasks) task.start();
   let stopped: Promise<void> | undefined;
   const stop = async () => {
     stopping = true;
     for (const part of [faults, ...backgroundTasks]) part.stop();
     await bootstrap.stop();
-    await Promise.all([https.close(), wire.close()]);
+    await Promise.all([httpsServer.close(), wire.close()]);
     objectLayer.webhooks.close();
     storage.stop();
     await store.close();
   };
   return {
     address: wire.address,
-    secureAddress: https.address,
+    secureAddress: httpsServer.address,
     handler,
     faults,
     role: () => 'serving',

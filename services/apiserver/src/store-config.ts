@@ -1,6 +1,6 @@
 import { FlagError } from '@kubelab/component';
 import { connectStore, type Store } from '@kubelab/store';
-import { currentValueOf, derived, type MayChange, type WireContext } from '@kubelab/wire';
+import { currentValueOf, mapLiveValue, type MayChange, type WireContext } from '@kubelab/wire';
 import { type Address, identityOf, readPemFile, type TlsMaterial, type World } from '@kubelab/world';
 
 /**
@@ -35,7 +35,7 @@ export async function readStoreFlags(
   if ((certFile === '') !== (keyFile === ''))
     throw new FlagError('--etcd-certfile and --etcd-keyfile go together: one is missing');
   const parsedServers = parseServers(currentValueOf(flags.servers));
-  const servers = derived(flags.servers, (texts) => parseServers(texts).map(({ address }) => address));
+  const servers = mapLiveValue(flags.servers, (texts) => parseServers(texts).map(({ address }) => address));
   const plain = parsedServers.filter(({ scheme }) => scheme === 'http').length;
   if (plain === 0) return { type, servers, tls: await readTls(world, flags, componentTls) };
   if (plain < parsedServers.length) throw new FlagError('--etcd-servers are all http:// or all https://');

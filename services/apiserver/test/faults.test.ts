@@ -26,7 +26,7 @@ function inject(t: Test, fault: Omit<ApiFault, 'kind'>) {
 
 const createConfigMap = (name: string, instance = server) =>
   instance.call('POST', configMapsPath, { body: { metadata: { name } } });
-const exists = async (name: string) => (await server.call('GET', `${configMapsPath}/${name}`)).code === 200;
+const configMapExists = async (name: string) => (await server.call('GET', `${configMapsPath}/${name}`)).code === 200;
 /**
  * Returns the current revision. This consistent list also waits until all watches have received the earlier
  * changes.
@@ -113,10 +113,10 @@ async function testRequests(t: Test): Promise<void> {
     const late = createConfigMap('late');
     const body = { metadata: { name: 'too-late' } };
     t.equal((await server.call('POST', configMapsPath, { body, query: { timeout: '10ms' } })).code, 504);
-    t.notOk(await exists('late'));
+    t.notOk(await configMapExists('late'));
     fault.heal();
     t.equal((await late).code, 201);
-    t.notOk(await exists('too-late'));
+    t.notOk(await configMapExists('too-late'));
   });
 
   await t.test('an observer acts between a write and its response', async (t) => {
@@ -124,7 +124,7 @@ async function testRequests(t: Test): Promise<void> {
     const user = { ...admin, name: 'observed' };
     const stop = server.apiserver.faults.observe(user.name, {
       onResponse: async (_request, { object }) => {
-        wasApplied = await exists(object?.metadata.name ?? 'none');
+        wasApplied = await configMapExists(object?.metadata.name ?? 'none');
         return 'lose' as const;
       },
     });
@@ -150,7 +150,7 @@ async function testTransports(t: Test): Promise<void> {
     await t.rejects(transport.request({ method: 'POST', path: configMapsPath, body: bodyOf('wire') }), {
       cause: { mayHaveExecuted: true },
     });
-    t.strictSame([await exists('http2'), await exists('wire')], [true, true]);
+    t.strictSame([await configMapExists('http2'), await configMapExists('wire')], [true, true]);
   });
 
   await t.test('two apiservers share the match count of a fault', async (t) => {
@@ -168,9 +168,9 @@ async function testTransports(t: Test): Promise<void> {
     for (const instance of [server, secondServer, server, secondServer, server])
       codes.push((await createConfigMap(`nth-${codes.length}`, instance)).code);
     t.strictSame(codes, [201, 500, 500, 201, 201]);
-    const held = await startWatch(server, query);
-    await held.ended;
-    t.strictSame(held.summaries(), ['ERROR undefined']);
+    const pausedWatch = await startWatch(server, query);
+    await pausedWatch.finished;
+    t.strictSame(pausedWatch.summaries(), ['ERROR undefined']);
     const unaffected = await startWatch(secondServer, query);
     await eventually('the events', () => unaffected.events.length === 3);
     unaffected.stop();
@@ -189,7 +189,7 @@ async function testWatches(t: Test): Promise<void> {
     for (const name of ['h1', 'h2', 'h3']) await createConfigMap(name);
     await revision();
     fault.heal();
-    await watch.ended;
+    await watch.finished;
     t.strictSame(watch.summaries(), ['ADDED h1', 'ERROR undefined']);
     t.match(watch.events[1]?.object, { code: 410, reason: 'Expired' });
   });
@@ -202,7 +202,7 @@ async function testWatches(t: Test): Promise<void> {
     await revision();
     t.strictSame(watch.summaries(), []);
     firstFault.heal();
-    await watch.ended;
+    await watch.finished;
     t.strictSame(watch.summaries(), ['ERROR undefined']);
   });
 
@@ -213,11 +213,11 @@ async function testWatches(t: Test): Promise<void> {
     const lag = inject(t, { effect: 'lagWatch', delayMs, count: 1 });
     inject(t, { effect: 'holdWatch', skip: 1 });
     const late = await startWatch(server, query);
-    const held = await startWatch(server, query);
-    await held.ended;
-    t.strictSame([late.summaries(), held.summaries()], [[], []]);
+    const pausedWatch = await startWatch(server, query);
+    await pausedWatch.finished;
+    t.strictSame([late.summaries(), pausedWatch.summaries()], [[], []]);
     lag.heal();
-    await late.ended;
+    await late.finished;
     t.strictSame(late.summaries(), ['ADDED l1', 'ADDED l2', 'BOOKMARK undefined']);
   });
 

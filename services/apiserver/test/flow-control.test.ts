@@ -6,7 +6,7 @@ import { Classifier } from '../src/flow/classify.js';
 import { rebalanceSeats, limitsOf } from '../src/flow/concurrency.js';
 import { PriorityLevel, type Release } from '../src/flow/priority-level.js';
 import { seatsOf } from '../src/flow/seats.js';
-import { dealtQueues } from '../src/flow/shuffle-sharding.js';
+import { dealHand } from '../src/flow/shuffle-sharding.js';
 import { flowControlObjects } from '../src/objects/bootstrap-objects.js';
 import { requestInfo } from '../src/request/request-info.js';
 import { admin, eventually, readyServer } from './harness.js';
@@ -68,31 +68,31 @@ t.test('the matching FlowSchema with the lowest precedence applies', async (t) =
 });
 
 t.test('a flow always gets the same set of distinct queues', async (t) => {
-  const hand = dealtQueues('s', 'jane', 128, 6);
-  t.equal(new Set(hand).size, 6);
-  t.ok(hand.every((queue) => queue >= 0 && queue < 128));
-  t.strictSame(dealtQueues('s', 'jane', 128, 6), hand);
-  t.notSame(dealtQueues('s', 'joe', 128, 6), hand);
-  t.strictSame(dealtQueues('s', 'jane', 3, 3).sort(), [0, 1, 2]);
+  const assignedQueues = dealHand('s', 'jane', 128, 6);
+  t.equal(new Set(assignedQueues).size, 6);
+  t.ok(assignedQueues.every((queue) => queue >= 0 && queue < 128));
+  t.strictSame(dealHand('s', 'jane', 128, 6), assignedQueues);
+  t.notSame(dealHand('s', 'joe', 128, 6), assignedQueues);
+  t.strictSame(dealHand('s', 'jane', 3, 3).sort(), [0, 1, 2]);
 });
 
 t.test('priority levels share seats: they lend unused ones, and get them back', async (t) => {
   const limits = limitsOf(levels, 600);
   t.strictSame(limits.get('global-default'), { nominal: 49, lower: 24, upper: 600 });
   t.strictSame(limits.get('exempt'), { nominal: 0, lower: 0, upper: 600 });
-  const demands = (seatsByLevel: Readonly<Record<string, number>>) =>
+  const makeDemands = (seatsByLevel: Readonly<Record<string, number>>) =>
     new Map(
       [...limits]
         .filter(([name]) => name !== 'exempt')
         .map(([name, limit]) => [name, { ...limit, peak: seatsByLevel[name] ?? 0, smoothed: seatsByLevel[name] ?? 0 }]),
     );
-  const limitsWithOneBusy = rebalanceSeats(demands({ 'global-default': 1_000 }), 600);
+  const limitsWithOneBusy = rebalanceSeats(makeDemands({ 'global-default': 1_000 }), 600);
   t.ok((limitsWithOneBusy.get('global-default') ?? 0) > 300, `${limitsWithOneBusy.get('global-default')}`);
   t.equal(limitsWithOneBusy.get('workload-low'), 24, 'the idle workload-low level lends 90 percent of its seats');
-  const everybody = Object.fromEntries([...limits.keys()].map((name) => [name, 1_000]));
-  const fair = rebalanceSeats(demands(everybody), 600);
+  const demandOnAllLevels = Object.fromEntries([...limits.keys()].map((name) => [name, 1_000]));
+  const limitsWithAllBusy = rebalanceSeats(makeDemands(demandOnAllLevels), 600);
   for (const [name, { nominal }] of limits)
-    if (name !== 'exempt') t.ok(Math.abs((fair.get(name) ?? 0) - nominal) <= 60, name);
+    if (name !== 'exempt') t.ok(Math.abs((limitsWithAllBusy.get(name) ?? 0) - nominal) <= 60, name);
 });
 
 t.test('lists occupy seats by the number of their objects', async (t) => {
@@ -221,16 +221,16 @@ t.test('flow control in a running server', async (t) => {
   const uid = async (path: string) => String((await call('GET', `${flowControlPath}/${path}`)).at('metadata.uid'));
   await eventually('the objects exist', async () => /-/.test(await uid('flowschemas/catch-all')));
 
-  const headersOf = async (user: typeof admin) => (await call('GET', '/version', { user })).headers;
+  const fetchHeadersAs = async (user: typeof admin) => (await call('GET', '/version', { user })).headers;
   const schema = await uid('flowschemas/global-default');
   await eventually(
     'they apply',
-    async () => (await headersOf(jane))['x-kubernetes-pf-flowschema-uid'] === schema,
+    async () => (await fetchHeadersAs(jane))['x-kubernetes-pf-flowschema-uid'] === schema,
   );
-  t.match(await headersOf(jane), {
+  t.match(await fetchHeadersAs(jane), {
     'x-kubernetes-pf-prioritylevel-uid': await uid('prioritylevelconfigurations/global-default'),
   });
-  t.match(await headersOf(admin), {
+  t.match(await fetchHeadersAs(admin), {
     'x-kubernetes-pf-flowschema-uid': await uid('flowschemas/exempt'),
   });
 
@@ -252,7 +252,7 @@ t.test('flow control in a running server', async (t) => {
   t.equal(made.code, 201, made.text);
   const createdUid = String(made.at('metadata.uid'));
   await eventually('a new schema applies', async () => {
-    return (await headersOf(jane))['x-kubernetes-pf-flowschema-uid'] === createdUid;
+    return (await fetchHeadersAs(jane))['x-kubernetes-pf-flowschema-uid'] === createdUid;
   });
   const { text } = await call('GET', '/metrics');
   t.match(
@@ -264,10 +264,10 @@ t.test('flow control in a running server', async (t) => {
     text,
     /apiserver_flowcontrol_current_executing_seats\{priority_level="exempt",flow_schema="exempt"\} 1\n/,
   );
-  const executing = 'apiserver_flowcontrol_current_executing_requests';
+  const executingMetric = 'apiserver_flowcontrol_current_executing_requests';
   t.match(
     text,
-    new RegExp(`${executing}\\{priority_level="exempt",flow_schema="exempt"\\} 1\\n`),
+    new RegExp(`${executingMetric}\\{priority_level="exempt",flow_schema="exempt"\\} 1\\n`),
     'only the metrics request is executing, although schemas changed during other requests',
   );
 });

@@ -66,9 +66,9 @@ t.test('concurrent reads share a revision request, unless it is already in fligh
   t.equal(responses.length, 2, 'later callers wait for a second request');
   responses[1]?.(7);
   t.strictSame(await Promise.all([secondRead, third]), [7, 7]);
-  const failing = new RevisionCheck(() => Promise.reject(new Error('away')));
-  await t.rejects(failing.getCurrent(), /away/);
-  await t.rejects(failing.getCurrent(), /away/);
+  const failingCheck = new RevisionCheck(() => Promise.reject(new Error('away')));
+  await t.rejects(failingCheck.getCurrent(), /away/);
+  await t.rejects(failingCheck.getCurrent(), /away/);
 });
 
 t.test('metrics: cumulative buckets, escaped labels, a bound on series', async (t) => {

@@ -89,7 +89,7 @@ t.test("a hosted program gets its host's identity only with the token in its kub
   });
   const context = { world, telemetry, links: createLinks() };
   const transport = connectApiserver(context, { addresses: [apiserver.address], tls });
-  const hosted = await hostProgram({
+  const hostedProgram = await hostProgram({
     world,
     telemetry,
     transport,
@@ -100,7 +100,7 @@ t.test("a hosted program gets its host's identity only with the token in its kub
     kubernetesFlags: {},
     program: { path: '/bin/sleep', args: ['60'], directory: pathTo('program') },
   });
-  t.teardown(() => hosted.stop().then(() => transport.close()));
+  t.teardown(() => hostedProgram.stop().then(() => transport.close()));
   const kubeconfigPath = pathTo('program/kubeconfig');
   t.equal(await userOf(kubeconfigPath), 'kubernetes-admin');
   const { cluster } = JSON.parse(Buffer.from(await world.disk.readFile(kubeconfigPath)).toString())

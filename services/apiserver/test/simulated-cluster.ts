@@ -212,8 +212,8 @@ export class SimulatedCluster {
 
   /** Advances virtual time until the condition holds. The condition may query the apiserver. */
   async waitUntil(description: string, condition: () => boolean | Promise<boolean>, withinMs = 600_000): Promise<void> {
-    const endMs = this.simulation.nowMs + withinMs;
-    while (this.simulation.nowMs <= endMs) {
+    const deadlineMs = this.simulation.nowMs + withinMs;
+    while (this.simulation.nowMs <= deadlineMs) {
       if (await condition()) return;
       await this.advance(200);
     }

@@ -29,7 +29,7 @@ export async function startWatch(
   });
   const events: ReceivedEvent[] = [];
   const traces: (string | undefined)[] = [];
-  const ended = (async () => {
+  const finished = (async () => {
     for await (const { bytes, trace } of stream) {
       for (const line of Buffer.from(bytes).toString().split('\n').filter(Boolean)) {
         const event: unknown = JSON.parse(line);
@@ -44,5 +44,5 @@ export async function startWatch(
     }
   })();
   const summaries = () => events.map((event) => `${event.type} ${event.name}`);
-  return { code: stream.code, events, traces, summaries, ended, stop: () => stop.abort() };
+  return { code: stream.code, events, traces, summaries, finished, stop: () => stop.abort() };
 }

@@ -10,7 +10,7 @@ const origins: readonly FaultOrigin[] = ['command', 'page', 'object', 'scenario'
  * disconnected and has to start again.
  */
 const pendingMax = 10_000;
-const flagsMax = 64;
+const ignoredFlagsMax = 64;
 
 /**
  * The RPC service that injects, heals, lists and streams faults (`chaosMethods` in packages/chaos). Only
@@ -26,7 +26,7 @@ export function createChaosService(engine: ChaosEngine): WireService {
         const record = await engine.inject(fault, {
           origin: origins.find((known) => known === origin) ?? 'command',
           ...(typeof reason === 'string' ? { reason } : {}),
-          ignoredFlags: Array.isArray(ignoredFlags) ? ignoredFlags.slice(0, flagsMax).map(String) : [],
+          ignoredFlags: Array.isArray(ignoredFlags) ? ignoredFlags.slice(0, ignoredFlagsMax).map(String) : [],
         });
         return toResponse({ id: record.id });
       },
@@ -38,12 +38,12 @@ export function createChaosService(engine: ChaosEngine): WireService {
       },
       [chaosMethods.list]: () => toResponse({ faults: engine.list() }),
     },
-    stream: { [chaosMethods.follow]: (stream) => follow(engine, stream) },
+    stream: { [chaosMethods.follow]: (stream) => streamRecords(engine, stream) },
   };
 }
 
 /** Sends all current records, then each record that changes, in order. */
-async function follow(engine: ChaosEngine, stream: WireStream): Promise<void> {
+async function streamRecords(engine: ChaosEngine, stream: WireStream): Promise<void> {
   let pending: FaultRecord[] = [];
   let wake: () => void = () => undefined;
   const stop = engine.follow((record) => {

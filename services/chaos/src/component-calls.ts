@@ -13,7 +13,7 @@ import type { Address, TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 
 /** The timeout is short, because a running component responds to debug calls immediately. */
-const deadlineMs = 5_000;
+const defaultTimeoutMs = 5_000;
 
 export interface ComponentState {
   readonly role: string;
@@ -61,7 +61,7 @@ export class ComponentCalls {
     return currentValueOf(this.addresses)[name];
   }
 
-  async call(name: string, method: string, head: object, withinMs = deadlineMs): Promise<unknown> {
+  async call(name: string, method: string, head: object, withinMs = defaultTimeoutMs): Promise<unknown> {
     const options = { deadlineMs: withinMs };
     return (await this.#getClient(name).request(method, { head, payload: noBytes }, options)).head;
   }
@@ -74,7 +74,7 @@ export class ComponentCalls {
     return { role, ready: ready === true, pid, uptimeMs };
   }
 
-  async faults(name: string): Promise<ComponentFaults> {
+  async fetchFaults(name: string): Promise<ComponentFaults> {
     const head = await this.call(name, 'debug.faults', {});
     if (isFaults(head)) return head;
     throw new WireError('internal', `${name} sent an invalid response to debug.faults`);

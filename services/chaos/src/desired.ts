@@ -61,8 +61,8 @@ export function desiredFaultsOf(name: string, effects: readonly Effect[]): Desir
 
 function mergeDiskFaults(fault: DiskFault | undefined, other: DiskFault): DiskFault {
   const fsyncDelayMs = Math.max(fault?.fsyncDelayMs ?? 0, other.fsyncDelayMs ?? 0);
-  const full = fault?.full === true || other.full === true;
-  return { ...(fsyncDelayMs > 0 ? { fsyncDelayMs } : {}), ...(full ? { full: true } : {}) };
+  const isFull = fault?.full === true || other.full === true;
+  return { ...(fsyncDelayMs > 0 ? { fsyncDelayMs } : {}), ...(isFull ? { full: true } : {}) };
 }
 
 /** A call to a component's debug service. */

@@ -36,7 +36,7 @@ export interface ClusterView {
  * Resolves a fault to its effects. Throws FaultError for unknown names and impossible faults, and WireError
  * `unavailable` if there is no leader at the moment. Pure.
  */
-export function effectsOf(fault: Fault, cluster: ClusterView): readonly Effect[] {
+export function resolveEffects(fault: Fault, cluster: ClusterView): readonly Effect[] {
   const effects = faultTypeOf(fault.kind).effects(fault, resolverOf(cluster));
   if (!isTrafficFault(fault)) return effects;
   requireSelectors(fault);
@@ -49,7 +49,7 @@ export function effectsOf(fault: Fault, cluster: ClusterView): readonly Effect[]
 
 /**
  * Returns warnings for the user if the fault will have less effect than its name suggests. Call it after
- * effectsOf(). Pure.
+ * resolveEffects(). Pure.
  */
 export function warningsOf(fault: Fault, cluster: ClusterView): readonly string[] {
   return faultTypeOf(fault.kind).warnings?.(fault, resolverOf(cluster)) ?? [];
@@ -60,7 +60,7 @@ function resolverOf(cluster: ClusterView): Resolver {
     instanceNames: cluster.instanceNames,
     site: cluster.site,
     instances: (target, field) => resolveTargets(target, field, cluster),
-    healable: (target) => targetsExceptEngine(target, cluster),
+    healableInstances: (target) => targetsExceptEngine(target, cluster),
     links: requireLinks,
   };
 }

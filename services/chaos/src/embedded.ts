@@ -19,7 +19,7 @@ export { FaultController, type FaultObject, faultKind } from './fault-controller
 /** How often an active fault's hit count is copied to its record. */
 const pollMs = 100;
 /** The number of past faults that are kept. */
-const finishedMax = 200;
+const healedRecordsMax = 200;
 
 export interface AppliedFault {
   readonly hits: number;
@@ -88,8 +88,8 @@ export class EmbeddedEngine implements FaultEngine {
     if (durationMs !== undefined) faultTimers.push(timers.setTimeout(() => void this.heal(id), durationMs));
     this.#records.set(id, record);
     this.#activeFaults.set(id, { appliedFault, timers: faultTimers });
-    const finished = this.list().filter(({ state }) => state === 'healed');
-    for (const old of finished.slice(0, -finishedMax)) this.#records.delete(old.id);
+    const healedRecords = this.list().filter(({ state }) => state === 'healed');
+    for (const old of healedRecords.slice(0, -healedRecordsMax)) this.#records.delete(old.id);
     return record;
   }
 

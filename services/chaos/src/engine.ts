@@ -186,19 +186,19 @@ export class ChaosEngine {
     const resetKubeletFaults = (name: string) => this.#reconciler.setTrafficFaults(name);
     const hasFault = (name: string) =>
       this.#store.activeEntries.some(({ effects }) => instancesOf(effects).includes(name));
-    const healed = new Set<string>();
+    const healedUntracked = new Set<string>();
     for (;;) {
       await this.#reconcileAll();
       const unhealed = entriesToHeal.filter(({ record }) => this.find(record.id)?.healedAtMs === undefined);
       const sweepFailures =
         id === undefined && unhealed.length === 0
-          ? await healUntrackedFaults({ ...this.#dependencies, resetKubeletFaults, hasFault }, healed)
+          ? await healUntrackedFaults({ ...this.#dependencies, resetKubeletFaults, hasFault }, healedUntracked)
           : [];
       if ((unhealed.length === 0 && sweepFailures.length === 0) || world.clock.monotonicMs() > deadlineMs)
         return {
           healed: [
             ...entriesToHeal.filter((entry) => !unhealed.includes(entry)).map(({ record }) => record.id),
-            ...healed,
+            ...healedUntracked,
           ],
           notHealed: [
             ...unhealed.map(({ record }) => ({
@@ -234,7 +234,7 @@ export class ChaosEngine {
         ...(isOver ? { state: 'healed', targets, healedAtMs: clock.nowMs() } : { state: 'active' }),
         ...(problems.length === 0 ? {} : { error: problems.join('; ') }),
       });
-      this.#healLater(id);
+      this.#scheduleHeal(id);
     } catch (error) {
       await this.#updateRecord(id, { state: 'failed', error: messageOf(error), healedAtMs: clock.nowMs() });
       const undone = instancesOf(entry.effects.filter(isLasting)).map((name) => this.#reconciler.keep(name));
@@ -245,7 +245,7 @@ export class ChaosEngine {
     }
   }
 
-  #healLater(id: string): void {
+  #scheduleHeal(id: string): void {
     const record = this.find(id);
     if (record?.state !== 'active' || record.fault.durationMs === undefined) return;
     const { clock, timers } = this.#dependencies.world;
@@ -287,7 +287,7 @@ export class ChaosEngine {
         { id: record.id, fault: record.text, state: record.state },
         'the fault continues after a restart of chaos-0',
       );
-      if (record.state === 'active') this.#healLater(record.id);
+      if (record.state === 'active') this.#scheduleHeal(record.id);
       else if (effects.some(({ at }) => at === this.#dependencies.name))
         await this.#updateRecord(record.id, { state: 'active' });
       else
@@ -371,8 +371,8 @@ export class ChaosEngine {
     const obstacles = [
       ...instancesOf(effects).flatMap((name) => problems.get(name) ?? []),
       ...instancesOf(awaitedEffects.filter((_, index) => ending && !recovered[index])).flatMap((name) => {
-        const holder = blockingFaultOf(name, this.#store.activeEntries);
-        return holder === undefined ? [] : `${name} cannot undo this fault until ${holder} is healed`;
+        const blockingFault = blockingFaultOf(name, this.#store.activeEntries);
+        return blockingFault === undefined ? [] : `${name} cannot undo this fault until ${blockingFault} is healed`;
       }),
     ];
     const error = obstacles.length === 0 ? undefined : obstacles.join('; ');

@@ -84,9 +84,9 @@ export interface FaultControllerDependencies {
  */
 export class FaultController {
   readonly #dependencies: FaultControllerDependencies;
-  readonly #faults: KindClient<FaultObject>;
+  readonly #faultClient: KindClient<FaultObject>;
   readonly #informer: Informer<FaultObject>;
-  readonly #events: EventRecorder;
+  readonly #eventRecorder: EventRecorder;
   readonly #queue: WorkQueue;
   readonly #stopping = new AbortController();
   #unfollow: () => void = () => undefined;
@@ -95,9 +95,9 @@ export class FaultController {
     const { world, telemetry, client } = dependencies;
     const { log } = telemetry;
     this.#dependencies = dependencies;
-    this.#faults = client.for<FaultObject>(faultKind);
+    this.#faultClient = client.for<FaultObject>(faultKind);
     this.#informer = new Informer<FaultObject>(client, faultKind, { world, log });
-    this.#events = new EventRecorder({ world, log, client, component: 'chaos' });
+    this.#eventRecorder = new EventRecorder({ world, log, client, component: 'chaos' });
     this.#queue = new WorkQueue(world);
   }
 
@@ -108,10 +108,10 @@ export class FaultController {
 
   start(): void {
     const { telemetry, engine } = this.#dependencies;
-    this.#informer.handle({ changed: ({ metadata }) => this.#queue.add(metadata.name) });
+    this.#informer.addHandlers({ changed: ({ metadata }) => this.#queue.add(metadata.name) });
     this.#unfollow = engine.follow((record) => this.#onRecordChanged(record));
-    void this.#ensureCrd().then((defined) => {
-      if (!defined) return undefined;
+    void this.#ensureCrd().then((crdExists) => {
+      if (!crdExists) return undefined;
       this.#informer.start();
       return runWorkers(this.#queue, (name) => this.#reconcile(name), {
         workers,
@@ -127,20 +127,20 @@ export class FaultController {
     this.#unfollow();
     this.#informer.stop();
     this.#queue.stop();
-    this.#events.stop();
+    this.#eventRecorder.stop();
   }
 
   /** Creates the Fault CRD or updates an older one. Retries until it succeeds or the engine stops. */
   async #ensureCrd(): Promise<boolean> {
     const { world, telemetry, client } = this.#dependencies;
-    const definitions = client.for<CustomResourceDefinition>(crdKind);
+    const crdClient = client.for<CustomResourceDefinition>(crdKind);
     const desiredCrd: unknown = structuredClone(faultDefinition);
     if (!isCrd(desiredCrd)) throw new Error('the definition of faults is not a CustomResourceDefinition');
     while (!this.#stopping.signal.aborted) {
       try {
-        const existingCrd = await definitions.get(undefined, desiredCrd.metadata.name).catch(ignoreNotFound);
-        if (existingCrd === undefined) await definitions.create(desiredCrd);
-        else if (!containsFields(existingCrd.spec, desiredCrd.spec)) await definitions.update({ ...existingCrd, spec: desiredCrd.spec });
+        const existingCrd = await crdClient.get(undefined, desiredCrd.metadata.name).catch(ignoreNotFound);
+        if (existingCrd === undefined) await crdClient.create(desiredCrd);
+        else if (!containsFields(existingCrd.spec, desiredCrd.spec)) await crdClient.update({ ...existingCrd, spec: desiredCrd.spec });
         return true;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
@@ -263,7 +263,7 @@ export class FaultController {
     if (finalizers.includes(faultFinalizer)) return false;
     const { name, resourceVersion } = metadata;
     const patch = { metadata: { finalizers: [...finalizers, faultFinalizer], resourceVersion } };
-    await this.#faults.patch({ name }, 'merge', patch);
+    await this.#faultClient.patch({ name }, 'merge', patch);
     return true;
   }
 
@@ -279,7 +279,7 @@ export class FaultController {
       return { requeueAfterMs: retryMs };
     }
     const otherFinalizers = finalizers.filter((finalizer) => finalizer !== faultFinalizer);
-    await this.#faults
+    await this.#faultClient
       .patch({ name }, 'merge', { metadata: { finalizers: otherFinalizers, resourceVersion } })
       .catch(ignoreNotFound);
     return undefined;
@@ -295,12 +295,12 @@ export class FaultController {
       merged.conditions ??= [{ type: 'Injected', status: 'True', lastTransitionTime: merged.injectedAt }];
     if (deepEqual(JSON.parse(JSON.stringify(merged)), oldStatus)) return;
     const { name } = object.metadata;
-    await this.#faults.patch({ name, subresource: 'status' }, 'merge', {
+    await this.#faultClient.patch({ name, subresource: 'status' }, 'merge', {
       status: { ...merged, healedAt: merged.healedAt ?? null },
     });
     if (merged.phase === oldStatus.phase && merged.id === oldStatus.id) return;
     const type = merged.phase === 'Failed' ? 'Warning' : 'Normal';
-    this.#events.record(object, { type, reason: merged.phase ?? 'Pending', message: merged.message ?? '' });
+    this.#eventRecorder.record(object, { type, reason: merged.phase ?? 'Pending', message: merged.message ?? '' });
   }
 }
 

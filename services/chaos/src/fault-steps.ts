@@ -5,7 +5,7 @@ import type { Tracer } from '@kubelab/telemetry';
  * Returns a listener for the chaos engine. The listener records the injection and the end of each fault as
  * steps in the timeline of incident reports.
  */
-export function faultStepRecorder(tracer: Tracer): (record: FaultRecord) => void {
+export function createFaultStepRecorder(tracer: Tracer): (record: FaultRecord) => void {
   /**
    * The injection time of each unfinished fault. The engine calls the listener on every change of a fault,
    * but the injection must be recorded only once.

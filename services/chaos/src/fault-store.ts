@@ -12,7 +12,7 @@ import {
 } from './state-file.js';
 
 /** The number of past faults that are retained. */
-const finishedMax = 200;
+const finishedFaultsMax = 200;
 /** Limit of concurrent faults. Further ones are rejected. */
 const activeFaultsMax = 100;
 
@@ -78,8 +78,8 @@ export class FaultStore {
           'resourceExhausted',
           `${activeFaultsMax} faults are active, which is the limit; heal some first`,
         );
-      const finished = this.allEntries.filter((entry) => !isUnfinished(entry));
-      for (const old of finished.slice(0, -finishedMax)) this.#entries.delete(old.record.id);
+      const finishedEntries = this.allEntries.filter((entry) => !isUnfinished(entry));
+      for (const old of finishedEntries.slice(0, -finishedFaultsMax)) this.#entries.delete(old.record.id);
       const entry: FaultEntry = { record: { id: `f${this.#nextId}`, ...record }, ending: false, ...entryFields };
       await this.#write([entry]);
       this.#nextId += 1;

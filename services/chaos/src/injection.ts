@@ -44,13 +44,13 @@ async function applyLastingEffects(reconciler: Reconciler, { record, effects }: 
   const isRequired = (name: string | undefined) =>
     isStrict(record.fault) &&
     effects.some(({ kind, at }) => at === name && kind !== 'link' && kind !== 'proxyCut');
-  const hasKilledPods = effects.some(
+  const hasNodeGoneDown = effects.some(
     (effect) => effect.kind === 'down' && effect.wholeNode && results[targetNames.indexOf(effect.at)] === undefined,
   );
-  const hasFailed = results.some((problem, index) => problem !== undefined && isRequired(targetNames[index]));
+  const hasRequiredTargetFailed = results.some((problem, index) => problem !== undefined && isRequired(targetNames[index]));
   // The injection fails if all targets failed, or if a required target failed. In the second case, it counts
   // as partial instead if a whole node has already gone down, because the loss of its pods cannot be undone.
-  if ((hasFailed && !hasKilledPods) || (targetNames.length > 0 && problems.length === targetNames.length))
+  if ((hasRequiredTargetFailed && !hasNodeGoneDown) || (targetNames.length > 0 && problems.length === targetNames.length))
     throw new WireError('unavailable', problems.join('; '));
   return { effects, targets: record.targets, problems };
 }
@@ -61,7 +61,7 @@ async function applyOneTimeEffects(
 ): Promise<Injection> {
   let { targets } = record;
   const problems: string[] = [];
-  const errors = new Map<Effect, WireError>();
+  const errorsByEffect = new Map<Effect, WireError>();
   const applyEffect = async (effect: Effect): Promise<void> => {
     const { kind, at } = effect;
     try {
@@ -72,13 +72,13 @@ async function applyOneTimeEffects(
       else if (kind === 'kill' || kind === 'restart') await reconciler.replaceProcess(at, kind);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      errors.set(effect, error);
+      errorsByEffect.set(effect, error);
       problems.push(`${at}: ${error.message}`);
     }
   };
   await Promise.all(effects.filter(({ kind }) => kind === 'crash').map(applyEffect));
   for (const effect of effects.filter(({ kind }) => kind !== 'crash')) await applyEffect(effect);
-  const [error] = errors.values();
-  if (error !== undefined && errors.size === effects.length) throw error;
-  return { effects: effects.filter((effect) => !errors.has(effect)), targets, problems };
+  const [error] = errorsByEffect.values();
+  if (error !== undefined && errorsByEffect.size === effects.length) throw error;
+  return { effects: effects.filter((effect) => !errorsByEffect.has(effect)), targets, problems };
 }

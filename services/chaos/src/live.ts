@@ -8,7 +8,7 @@ import type { Address, TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { ComponentCalls } from './component-calls.js';
 import type { ChaosEngine } from './engine.js';
-import { exerciseService } from './exercise/service.js';
+import { createExerciseService } from './exercise/service.js';
 import type { ProcessControl } from './process-control.js';
 import type { ScenarioDependencies } from './scenario/dependencies.js';
 import { parseObservations } from './scenario/observations.js';
@@ -74,7 +74,7 @@ export function startLive(dependencies: LiveDependencies): {
     },
   };
   return {
-    services: [verdictService, scenarios.createWireService(), exerciseService(shared)],
+    services: [verdictService, scenarios.createWireService(), createExerciseService(shared)],
     stop: async () => {
       scenarios.stop();
       stopFollowing();
@@ -123,7 +123,7 @@ function openScenarioDependencies(
     return states.filter(({ ready }) => !ready).map(({ name }) => name);
   };
   const silence = (name: string) => calls.fetchState(name).then(() => undefined, wireErrorMessage);
-  const get: ScenarioDependencies['get'] = (target) => httpFailure(target, requestDeadlineMs);
+  const httpGet: ScenarioDependencies['httpGet'] = (target) => httpFailure(target, requestDeadlineMs);
   return {
     dependencies: {
       world,
@@ -132,7 +132,7 @@ function openScenarioDependencies(
       verdict,
       notReady,
       writeThrough,
-      get,
+      httpGet,
       silence,
       calls,
       issueCertificate,

@@ -49,16 +49,16 @@ export async function lookUp(
     const resolvedTarget = await resolveTarget(client, target, kubelets).catch((error: unknown) =>
       throwLookupError(target, error),
     );
-    const foreign = resolvedTarget.nodes.find((node) => !kubelets.includes(node));
-    if (foreign !== undefined) {
-      const problem = `${target} includes ${foreign}, a hollow or joined node that chaos-0 does not control`;
+    const uncontrolledNode = resolvedTarget.nodes.find((node) => !kubelets.includes(node));
+    if (uncontrolledNode !== undefined) {
+      const problem = `${target} includes ${uncontrolledNode}, a hollow or joined node that chaos-0 does not control`;
       throw new WireError('invalidArgument', problem);
     }
     podsByTarget.set(target, resolvedTarget.pods);
     nodesByTarget.set(target, resolvedTarget.nodes);
   }
   const inspected = lookups.inspects ? [...new Set([...nodesByTarget.values()].flat())] : [];
-  const facts = new Map(
+  const factsByNode = new Map(
     await Promise.all(inspected.map(async (node) => [node, await inspect(calls, node)] as const)),
   );
   const peers = new Map(
@@ -69,7 +69,7 @@ export async function lookUp(
   return {
     pods: (target) => podsByTarget.get(target) ?? [],
     nodes: (target) => nodesByTarget.get(target) ?? [],
-    facts: (node) => facts.get(node) ?? `${node} was not inspected`,
+    nodeFacts: (node) => factsByNode.get(node) ?? `${node} was not inspected`,
     peers: (service) => peers.get(service) ?? [],
   };
 }

@@ -5,8 +5,8 @@ import type { FaultEntry } from './state-file.js';
 
 /** Returns the ID of a fault that keeps the engine from reaching the component. */
 export function blockingFaultOf(name: string, activeFaults: readonly FaultEntry[]): string | undefined {
-  const holds = ({ kind, at }: Effect) => at === name && ['down', 'asleep', 'certificate'].includes(kind);
-  return activeFaults.find(({ effects }) => effects.some(holds))?.record.id;
+  const blocksComponent = ({ kind, at }: Effect) => at === name && ['down', 'asleep', 'certificate'].includes(kind);
+  return activeFaults.find(({ effects }) => effects.some(blocksComponent))?.record.id;
 }
 
 /** Returns the warnings from the injection, from the components, and about contradicting faults. */

@@ -28,7 +28,7 @@ export interface ProcessControl {
    * Stops the process and keeps it down. If `killed` is set, the process gets no time to shut down. With
    * wholeNode, it kills the pods even if the kubelet is already down.
    */
-  down(request: ProcessRequest & { readonly killed: boolean }): Promise<void>;
+  stop(request: ProcessRequest & { readonly killed: boolean }): Promise<void>;
   /** Pauses the process. If it is down, its replacement is paused before it does any work. */
   pause(request: ProcessRequest): Promise<void>;
   /**
@@ -97,7 +97,7 @@ export function supervisorControl(
     },
     kill: (name) => runAction('kill', { name, wholeNode: false }),
     restart: (name) => runAction('restart', { name, wholeNode: false }),
-    down: async ({ killed, ...request }) => {
+    stop: async ({ killed, ...request }) => {
       if (killed && request.wholeNode) return runAction('kill', request);
       // Kill the process first, because a stop would resume a paused process for its graceful shutdown.
       if (killed && request.from === 'asleep') await runAction('kill', request);

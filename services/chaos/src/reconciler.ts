@@ -15,7 +15,7 @@ class OutdatedUpdate extends Error {}
 
 interface Update {
   readonly name: string;
-  readonly desired: DesiredFaults;
+  readonly desiredFaults: DesiredFaults;
   /** Throws OutdatedUpdate. Call it between reading a component's state and changing it. */
   requireCurrent(): void;
   setTraffic(): Promise<void>;
@@ -54,8 +54,8 @@ export class Reconciler {
 
   /** The components that have faults or still have to be healed. */
   get affectedComponents(): ReadonlySet<string> {
-    const held = this.#effects().filter(isLasting);
-    return new Set([...this.#owned.keys(), ...held.map(({ at }) => at)]);
+    const lastingEffects = this.#activeEffects().filter(isLasting);
+    return new Set([...this.#owned.keys(), ...lastingEffects.map(({ at }) => at)]);
   }
 
   /**
@@ -81,11 +81,11 @@ export class Reconciler {
     return this.#runSerially(name, async () => {
       const isCertificate = action === 'expire' || action === 'renew';
       if (isCertificate && (await processes.isExpired(name)) === (action === 'expire')) return;
-      const { process, pods } = this.#desiredOf(name);
+      const { process, pods } = this.#desiredFaultsOf(name);
       if (isCertificate || process === 'running') await processes[action](name);
       if (process !== 'asleep') return;
       if (!isCertificate)
-        await processes.down({ name, wholeNode: false, killed: action === 'kill', from: 'asleep' });
+        await processes.stop({ name, wholeNode: false, killed: action === 'kill', from: 'asleep' });
       await processes.pause({
         name,
         wholeNode: pods === 'frozen',
@@ -97,19 +97,19 @@ export class Reconciler {
   /** Replaces the component's list of traffic faults (traffic.ts). Rejects with WireError. */
   setTrafficFaults(
     name: string,
-    faults = () => trafficFaultsFor(name, this.#dependencies.store.activeEntries),
+    getFaults = () => trafficFaultsFor(name, this.#dependencies.store.activeEntries),
   ): Promise<void> {
-    return syncTrafficFaults(this.#dependencies.calls, name, faults, (activities) =>
+    return syncTrafficFaults(this.#dependencies.calls, name, getFaults, (activities) =>
       this.#dependencies.onActivity(name, activities),
     );
   }
 
-  #effects(): readonly Effect[] {
+  #activeEffects(): readonly Effect[] {
     return this.#dependencies.store.activeEntries.flatMap(({ effects }) => effects);
   }
 
-  #desiredOf(name: string): DesiredFaults {
-    return desiredFaultsOf(name, this.#effects());
+  #desiredFaultsOf(name: string): DesiredFaults {
+    return desiredFaultsOf(name, this.#activeEffects());
   }
 
   #runSerially<T>(name: string, work: () => Promise<T>): Promise<T> {
@@ -133,7 +133,7 @@ export class Reconciler {
         requireCurrent();
         return trafficFaultsFor(name, entries);
       });
-    return { name, desired: this.#desiredOf(name), requireCurrent, setTraffic };
+    return { name, desiredFaults: this.#desiredFaultsOf(name), requireCurrent, setTraffic };
   }
 
   async #reconcile(name: string): Promise<string | undefined> {
@@ -144,14 +144,14 @@ export class Reconciler {
     }
     try {
       const update = this.#planUpdate(name);
-      const { desired, setTraffic } = update;
-      this.#recordApplied(name, desired);
+      const { desiredFaults, setTraffic } = update;
+      this.#recordApplied(name, desiredFaults);
       await this.#reconcileProcess(update);
       // The component gets its other faults when it can be reached again.
-      if (desired.process !== 'running' || desired.isExpired) return undefined;
+      if (desiredFaults.process !== 'running' || desiredFaults.isExpired) return undefined;
       await this.#reconcileFaults(update);
       if (this.#owned.get(name)?.traffic === true) await setTraffic();
-      await this.#forgetHealed(name, desired);
+      await this.#forgetHealed(name, desiredFaults);
       return undefined;
     } catch (error) {
       if (error instanceof OutdatedUpdate) return this.#reconcile(name);
@@ -176,8 +176,8 @@ export class Reconciler {
 
   /** Returns the state in which the engine has put a node's pods, or undefined if that is unknown. */
   #podsOf(name: string): PodsState | undefined {
-    const held = this.#owned.get(name)?.process;
-    return held?.wholeNode === true ? held.pods : 'running';
+    const processFault = this.#owned.get(name)?.process;
+    return processFault?.wholeNode === true ? processFault.pods : 'running';
   }
 
   #recordPods(name: string, pods: PodsState | undefined): void {
@@ -186,27 +186,27 @@ export class Reconciler {
   }
 
   /** Puts the process and its pods into the desired state. */
-  async #reconcileProcess({ name, desired, requireCurrent, setTraffic }: Update): Promise<void> {
+  async #reconcileProcess({ name, desiredFaults, requireCurrent, setTraffic }: Update): Promise<void> {
     const { processes, log } = this.#dependencies;
     if (!this.#owned.get(name)?.process) return;
     const state = await processes.getState(name);
-    if (state === desired.process && this.#podsOf(name) === desired.pods) return;
-    const affectsPods = this.#podsOf(name) !== 'running' || desired.pods !== 'running';
+    if (state === desiredFaults.process && this.#podsOf(name) === desiredFaults.pods) return;
+    const affectsPods = this.#podsOf(name) !== 'running' || desiredFaults.pods !== 'running';
     if (affectsPods) this.#recordPods(name, undefined);
-    if (desired.process !== 'running') {
-      log.info({ name, state, wanted: desired.process }, 'a component is stopped or paused');
-      const { silencedBy } = desired;
+    if (desiredFaults.process !== 'running') {
+      log.info({ name, state, wanted: desiredFaults.process }, 'a component is stopped or paused');
+      const { silencedBy } = desiredFaults;
       if (silencedBy !== undefined && state !== 'down') {
         await (silencedBy === name ? setTraffic() : this.#reconcileOrThrow(silencedBy));
       }
       requireCurrent();
-      await this.#stopOrPause(name, desired, state);
-      if (affectsPods && desired.pods === 'running') await processes.setPods(name, 'running');
+      await this.#stopOrPause(name, desiredFaults, state);
+      if (affectsPods && desiredFaults.pods === 'running') await processes.setPods(name, 'running');
     } else if (state !== 'running') {
       // Resuming a kubelet also resumes its pods, but not the node's kube-proxy, which may have other faults.
       await processes.ensureRunning({ name, wholeNode: false });
     }
-    this.#recordPods(name, desired.pods);
+    this.#recordPods(name, desiredFaults.pods);
   }
 
   async #stopOrPause(
@@ -216,12 +216,12 @@ export class Reconciler {
   ): Promise<void> {
     const { processes } = this.#dependencies;
     if (pods === 'killed') {
-      return processes.down({ name, from, killed, wholeNode: true, sparesProxy: silencedBy === name });
+      return processes.stop({ name, from, killed, wholeNode: true, sparesProxy: silencedBy === name });
     }
     if (process === 'asleep' && from !== 'asleep') {
       return processes.pause({ name, from, wholeNode: pods === 'frozen' });
     }
-    if (from !== process) await processes.down({ name, from, killed, wholeNode: false });
+    if (from !== process) await processes.stop({ name, from, killed, wholeNode: false });
     if (pods === 'frozen') await processes.setPods(name, 'frozen');
   }
 
@@ -230,11 +230,11 @@ export class Reconciler {
     if (problem !== undefined) throw new WireError('unavailable', `waiting for ${problem}`);
   }
 
-  async #reconcileFaults({ name, desired, requireCurrent }: Update): Promise<void> {
+  async #reconcileFaults({ name, desiredFaults, requireCurrent }: Update): Promise<void> {
     const { calls, log } = this.#dependencies;
     const owned = this.#owned.get(name);
     if (owned === undefined) return;
-    const neededCalls = async () => reconcileCalls(desired, await calls.faults(name), owned);
+    const neededCalls = async () => reconcileCalls(desiredFaults, await calls.fetchFaults(name), owned);
     const debugCalls = await neededCalls();
     if (debugCalls.length === 0) return;
     requireCurrent();
@@ -248,7 +248,7 @@ export class Reconciler {
       // A component that writes constantly may exit because of its full disk before it can confirm the fault.
       // It gets the fault again after its restart.
       const hasExited = error instanceof WireError && error.code === 'unavailable';
-      if (!hasExited || desired.disk?.full !== true) throw error;
+      if (!hasExited || desiredFaults.disk?.full !== true) throw error;
       log.info({ name }, 'the member exited because its disk is full');
     }
   }

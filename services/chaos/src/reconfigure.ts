@@ -7,8 +7,8 @@ import type { FaultEntry } from './state-file.js';
  * later component with the same name. Only traffic faults extend to new components. Pure.
  */
 export function reconfigured(entry: FaultEntry, componentNames: readonly string[]): FaultEntry | undefined {
-  const { record, effects, ending } = entry;
-  if (isTrafficFault(record.fault) && !ending) {
+  const { record, effects, ending: isHealing } = entry;
+  if (isTrafficFault(record.fault) && !isHealing) {
     const trafficEndpoints = effects.find((effect) => effect.kind === 'traffic')?.ends;
     const updatedEffects = trafficEffects(record.fault, componentNames, trafficEndpoints);
     const targets = updatedEffects.map(({ at }) => at);

@@ -14,7 +14,7 @@ import {
 } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
 import { type ComponentCalls, ignoreWireError } from './component-calls.js';
-import { type ClusterView, effectsOf, warningsOf } from './effects.js';
+import { type ClusterView, resolveEffects, warningsOf } from './effects.js';
 
 export interface ResolveDependencies {
   readonly calls: ComponentCalls;
@@ -41,7 +41,7 @@ export async function resolveFault({ calls, lookUp }: ResolveDependencies, fault
   const site = lookups && (await lookUp(lookups));
   const roles = await rolesFor(calls, fault);
   const cluster: ClusterView = { instanceNames: calls.componentNames, site, ...roles };
-  const effects = withWireErrors(() => effectsOf(fault, cluster));
+  const effects = withWireErrors(() => resolveEffects(fault, cluster));
   const matched = lookups?.targets.flatMap((target) => site?.pods(target) ?? []) ?? [];
   const pods = [...new Map(matched.map((pod) => [pod.uid, pod])).values()];
   const nodes = instancesOf(effects.filter(hitsWholeNode));

@@ -11,7 +11,7 @@ const actionDeadlineMs = 12_000;
  * A held component (stopped, paused or expired) responds immediately, but each call opens a new connection,
  * which takes a while on a busy machine.
  */
-const holdDeadlineMs = 3_000;
+const holdPortDeadlineMs = 3_000;
 const resumePollMs = 20;
 
 /**
@@ -23,7 +23,7 @@ export async function callHeldComponent(
   { name, address, tls }: { readonly name: string; readonly address: Address; readonly tls: TlsMaterial },
   method: string,
   head: object,
-  deadlineMs = holdDeadlineMs,
+  deadlineMs = holdPortDeadlineMs,
 ): Promise<unknown> {
   const onRefusal = new AbortController();
   const client = dialWire(context, {
@@ -60,12 +60,12 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     if (address === undefined) throw new WireError('notFound', `there is no component ${name}`);
     return callHeldComponent(context, { name, address, tls }, method, head, deadlineMs);
   };
-  const heldState = async (name: string): Promise<unknown> => {
+  const readHeldState = async (name: string): Promise<unknown> => {
     const response = await queryHeld(name, 'debug.status', {});
     return isRecord(response) ? response.held : undefined;
   };
   const getState = async (name: string): Promise<ProcessState> => {
-    const held = await heldState(name);
+    const held = await readHeldState(name);
     if (held === 'down' || held === 'asleep') return held;
     if (held === 'expired') return 'running';
     try {
@@ -89,52 +89,52 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
   /** Resolves when the helper process has released the hold port, which the next stop or pause needs. */
   const resume = async (name: string): Promise<void> => {
     const { clock, timers } = context.world;
-    const untilMs = clock.monotonicMs() + holdDeadlineMs;
+    const untilMs = clock.monotonicMs() + holdPortDeadlineMs;
     await requestHeld(name, 'resume');
-    while ((await heldState(name)) === 'asleep' && clock.monotonicMs() < untilMs)
+    while ((await readHeldState(name)) === 'asleep' && clock.monotonicMs() < untilMs)
       await timers.sleep(resumePollMs);
   };
   /**
    * Stops or pauses a component. If the component is already stopped, the action `ifStopped` is sent to its
    * hold port instead. A paused component is resumed first, so that it can handle the request.
    */
-  const hold = async (
+  const stopOrPause = async (
     { name, wholeNode }: ProcessRequest,
     action: 'stop' | 'pause',
     ifStopped: string = action,
   ): Promise<void> => {
     const { held, hasStopped } = propertiesOf(await queryHeld(name, 'debug.status', {}));
     if (held === 'down' || hasStopped === true) return requestHeld(name, ifStopped, wholeNode);
-    if (held === 'expired') throw heldError(name, held);
+    if (held === 'expired') throw createHeldError(name, held);
     if (held === 'asleep') await resume(name);
     await requestAction(name, action, wholeNode);
   };
   const requestIfRunning = async (name: string, action: string): Promise<void> => {
-    const held = await heldState(name);
-    if (held !== undefined) throw heldError(name, held);
+    const held = await readHeldState(name);
+    if (held !== undefined) throw createHeldError(name, held);
     await requestAction(name, action);
   };
   return {
     getState,
     kill: (name) => requestIfRunning(name, 'kill'),
     restart: (name) => requestIfRunning(name, 'restart'),
-    down: (request) => hold(request, 'stop'),
-    pause: (request) => hold(request, 'pause'),
+    stop: (request) => stopOrPause(request, 'stop'),
+    pause: (request) => stopOrPause(request, 'pause'),
     setPods: (name, pods) =>
-      hold({ name, wholeNode: pods === 'frozen' }, 'pause', pods === 'frozen' ? 'freezePods' : 'resumePods'),
+      stopOrPause({ name, wholeNode: pods === 'frozen' }, 'pause', pods === 'frozen' ? 'freezePods' : 'resumePods'),
     ensureRunning: async ({ name }) => {
       const now = await getState(name);
       if (now === 'down') await queryHeld(name, 'debug.process', { action: 'start' });
       if (now === 'asleep') await resume(name);
     },
     expire: (name) => requestIfRunning(name, 'expire'),
-    isExpired: async (name) => (await heldState(name)) === 'expired',
+    isExpired: async (name) => (await readHeldState(name)) === 'expired',
     renew: async (name) => void (await queryHeld(name, 'debug.process', { action: 'renew' })),
     close: async () => undefined,
   };
 }
 
-function heldError(name: string, held: unknown): WireError {
+function createHeldError(name: string, held: unknown): WireError {
   const reason = held === 'expired' ? 'its certificate has expired' : 'it is stopped or paused';
   return new WireError('unavailable', `${name} cannot apply this fault because ${reason}; heal that first`);
 }

@@ -5,13 +5,13 @@ import {
   type RunningComponent,
   withDataDirectory,
 } from '@kubelab/component';
-import { derived, type MayChange, serveWire } from '@kubelab/wire';
+import { mapLiveValue, type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { createChaosService } from './chaos-service.js';
 import { type Addresses, ComponentCalls } from './component-calls.js';
 import { ChaosEngine } from './engine.js';
 import { FaultController } from './fault-controller.js';
-import { faultStepRecorder } from './fault-steps.js';
+import { createFaultStepRecorder } from './fault-steps.js';
 import { killPods } from './kill-pods.js';
 import { startLive } from './live.js';
 import { lookUp } from './look-up.js';
@@ -58,7 +58,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   const { telemetry, links, tls, name, dataDirectory } = config;
   const { log } = telemetry;
   const context = { world, telemetry, links };
-  const allComponents = derived(config.components, (otherComponents) => ({ ...otherComponents, [name]: localDialAddress(config.listen) }));
+  const allComponents = mapLiveValue(config.components, (otherComponents) => ({ ...otherComponents, [name]: localDialAddress(config.listen) }));
   const calls = new ComponentCalls(context, tls, allComponents);
   const processes =
     config.supervisor === undefined
@@ -78,7 +78,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
     lookUp: (lookups) => lookUp(client, calls, lookups),
     killPods: (fault, missed) => killPods(world, client, fault, missed),
   });
-  engine.follow(faultStepRecorder(telemetry.tracer));
+  engine.follow(createFaultStepRecorder(telemetry.tracer));
   const { labsDirectory, apiservers } = config;
   const live = startLive({
     context,

@@ -60,7 +60,7 @@ export interface EngineState {
 }
 
 export const emptyState: EngineState = { next: 1, entries: [], owned: {} };
-const format = 1;
+const formatVersion = 1;
 
 export type StateStorage = Pick<StateFile, 'read' | 'write'>;
 
@@ -79,7 +79,7 @@ export class StateFile {
 
   async read(): Promise<EngineState> {
     try {
-      const state = decodeDocument(this.#path, await this.#world.disk.readFile(this.#path), format);
+      const state = decodeDocument(this.#path, await this.#world.disk.readFile(this.#path), formatVersion);
       if (isState(state)) return state;
       throw new DamagedDocumentError('no list of faults');
     } catch (error) {
@@ -92,7 +92,7 @@ export class StateFile {
 
   /** Calls must not overlap. */
   write(state: EngineState): Promise<void> {
-    return this.#world.disk.writeFileAtomic(this.#path, encodeDocument(format, state, 2));
+    return this.#world.disk.writeFileAtomic(this.#path, encodeDocument(formatVersion, state, 2));
   }
 }
 

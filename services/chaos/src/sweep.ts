@@ -16,24 +16,24 @@ interface SweepDependencies {
 
 /**
  * Heals faults that were set without the engine, for example with debug.links or `kubelab pause`. Adds the
- * healed components to `healed`, and returns those that could not be healed.
+ * healed components to `healedComponents`, and returns those that could not be healed.
  */
 export async function healUntrackedFaults(
   dependencies: SweepDependencies,
-  healed: Set<string>,
+  healedComponents: Set<string>,
 ): Promise<{ id: string; why: string }[]> {
   const { calls, processes, name: self } = dependencies;
-  const heal = async (name: string) => {
+  const healComponent = async (name: string) => {
     try {
       const state = await processes.getState(name);
       if (dependencies.hasFault(name)) return [];
       if (state !== 'running') await processes.ensureRunning({ name, wholeNode: false });
       const isExpired = await processes.isExpired(name);
       if (isExpired && !dependencies.hasFault(name)) {
-        healed.add(name);
+        healedComponents.add(name);
         await processes.renew(name);
       }
-      const { links, disk, skewMs, dns } = await calls.faults(name);
+      const { links, disk, skewMs, dns } = await calls.fetchFaults(name);
       if (dependencies.hasFault(name)) return [];
       const isCut = Object.keys(links).length > 0;
       if (isCut) await calls.call(name, 'debug.links.clear', {});
@@ -43,14 +43,14 @@ export async function healUntrackedFaults(
       if (kindOf(name) === 'kubelet') await dependencies.resetKubeletFaults(name).catch(ignoreUnimplemented);
       // A component that is merely starting had no fault, so it is not reported as healed.
       const isHeld = state === 'down' || state === 'asleep';
-      if (isHeld || isCut || disk !== undefined || skewMs !== 0 || dns !== undefined) healed.add(name);
+      if (isHeld || isCut || disk !== undefined || skewMs !== 0 || dns !== undefined) healedComponents.add(name);
       return [];
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       return [{ id: name, why: error.message }];
     }
   };
-  return (await Promise.all(calls.componentNames.filter((name) => name !== self).map(heal))).flat();
+  return (await Promise.all(calls.componentNames.filter((name) => name !== self).map(healComponent))).flat();
 }
 
 /** Kubelets of earlier releases do not implement the call, and have no stored faults to remove. */

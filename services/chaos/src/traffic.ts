@@ -60,7 +60,7 @@ export function trafficFaultsFor(name: string, entries: readonly FaultEntry[]): 
 export async function syncTrafficFaults(
   calls: ComponentCalls,
   name: string,
-  faults: () => readonly ListedFault[],
+  getFaults: () => readonly ListedFault[],
   onActivities: (activities: readonly FaultActivity[]) => Promise<void>,
 ): Promise<void> {
   const carrier = carriers.find(({ component }) => component === kindOf(name));
@@ -71,7 +71,7 @@ export async function syncTrafficFaults(
     throw new WireError('internal', `the response to ${method} has no list of faults`);
   };
   await onActivities(await requestActivities(carrier.methods.list, {}));
-  await onActivities(await requestActivities(carrier.methods.set, { faults: faults() }, setDeadlineMs));
+  await onActivities(await requestActivities(carrier.methods.set, { faults: getFaults() }, setDeadlineMs));
 }
 
 /**

@@ -80,7 +80,7 @@ export class SimulatedCluster {
   readonly components = new Map<string, Component>();
   readonly processStates = new Map<string, ProcessState>();
   /** The components whose certificate has expired. */
-  readonly expired = new Set<string>();
+  readonly expiredCertificates = new Set<string>();
   /** The state of each node's pods. A node whose pods are running has no entry. */
   readonly podStates = new Map<string, 'frozen' | 'killed'>();
   readonly killedPods: string[] = [];
@@ -180,7 +180,7 @@ export class SimulatedCluster {
         const responds = (node: string) => this.processStates.get(node) === 'running' && this.components.has(node);
         return {
           ...site,
-          facts: (node) => (responds(node) ? site.facts(node) : `${node} has to apply this fault`),
+          nodeFacts: (node) => (responds(node) ? site.nodeFacts(node) : `${node} has to apply this fault`),
         };
       },
       killPods: async ({ namespace, name = '' }) => {
@@ -221,7 +221,7 @@ export class SimulatedCluster {
     return new Promise((resolve) => this.simulation.schedule(ms, resolve));
   }
 
-  async waitUntil(holds: () => boolean, everyMs = 50): Promise<void> {
-    while (!holds()) await this.wait(everyMs);
+  async waitUntil(condition: () => boolean, everyMs = 50): Promise<void> {
+    while (!condition()) await this.wait(everyMs);
   }
 }

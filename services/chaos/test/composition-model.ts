@@ -17,7 +17,7 @@ export interface Sample {
 export const componentNames = ['apiserver-0', 'dns-0', 'node-1', 'kube-proxy-1'];
 /** The values of `process` and `pods` facts. If faults overlap, the higher value wins. */
 const paused = 1;
-const down = 2;
+const downLevel = 2;
 
 const wholeNode = (level: number): Facts => ({
   'node-1 process': level,
@@ -30,15 +30,15 @@ const podSelectors = { from: 'db-0', to: 'app=web' };
 
 export const samples: readonly Sample[] = [
   ...['node-1', 'kube-proxy-1'].flatMap((target): Sample[] => [
-    { fault: { kind: 'stop', target }, facts: { [`${target} process`]: down } },
+    { fault: { kind: 'stop', target }, facts: { [`${target} process`]: downLevel } },
     { fault: { kind: 'pause', target }, facts: { [`${target} process`]: paused } },
   ]),
   { fault: { kind: 'kill', target: 'node-1' }, facts: {} },
   { fault: { kind: 'restart', target: 'node-1', wholeNode: true }, facts: {} },
   { fault: { kind: 'certificate', target: 'node-1' }, facts: { 'node-1 expired': 1 } },
-  { fault: { kind: 'kill', target: 'node-1', wholeNode: true }, facts: wholeNode(down) },
+  { fault: { kind: 'kill', target: 'node-1', wholeNode: true }, facts: wholeNode(downLevel) },
   { fault: { kind: 'pause', target: 'node-1', wholeNode: true }, facts: wholeNode(paused) },
-  { fault: { kind: 'powerOff', target: 'node-1' }, facts: wholeNode(down) },
+  { fault: { kind: 'powerOff', target: 'node-1' }, facts: wholeNode(downLevel) },
   { fault: { kind: 'pause', target: 'apiserver-0' }, facts: { 'apiserver-0 process': paused } },
   { fault: { kind: 'pause', target: 'pod/db-0' }, facts: { 'node-1 has ID': 1 } },
   { fault: { kind: 'isolate', target: 'pod/db-0' }, facts: { 'node-1 has ID': 1, 'kube-proxy-1 has ID': 1 } },
@@ -64,8 +64,8 @@ export function expectedFacts(faults: ReadonlyMap<string, Sample>): Facts {
   return observable(allFacts);
 }
 
-export function observedFacts({ processStates, podStates, expired, components }: SimulatedCluster): Facts {
-  const levels = { running: 0, asleep: paused, frozen: paused, down, killed: down, unknown: down };
+export function observedFacts({ processStates, podStates, expiredCertificates, components }: SimulatedCluster): Facts {
+  const levels = { running: 0, asleep: paused, frozen: paused, down: downLevel, killed: downLevel, unknown: downLevel };
   const allFacts: Record<string, number> = {};
   for (const name of componentNames) {
     const note = (key: string, value: number | boolean = 0): void => {
@@ -74,7 +74,7 @@ export function observedFacts({ processStates, podStates, expired, components }:
     const { faults, links, hits } = components.get(name) ?? {};
     note('process', levels[processStates.get(name) ?? 'unknown']);
     note('pods', levels[podStates.get(name) ?? 'running']);
-    note('expired', expired.has(name));
+    note('expired', expiredCertificates.has(name));
     note('full', faults?.disk?.full);
     note('fsync', faults?.disk?.fsyncDelayMs);
     note('skew', faults?.skewMs);
@@ -84,7 +84,7 @@ export function observedFacts({ processStates, podStates, expired, components }:
     );
     for (const id of hits?.keys() ?? []) note(`has ${id.split('_')[0]}`, true);
     for (const to of componentNames) {
-      const { blocked, delayMs, bandwidthBytesPerSecond: rate } = links?.fault(to, 'GET') ?? {};
+      const { blocked, delayMs, bandwidthBytesPerSecond: rate } = links?.faultFor(to, 'GET') ?? {};
       note(`blocks ${to}`, blocked);
       note(`delays ${to}`, delayMs);
       note(`msPerByte ${to}`, rate && 1_000 / rate);

@@ -95,7 +95,7 @@ class ModelRun {
 
   /** Fails if a stopped or paused process, or its pods, run during `work`, or right after it. */
   async #assertFaultsPersist<T>(work: Promise<T>): Promise<T> {
-    const held = Object.keys(expectedFacts(this.acceptedFaults)).filter(isExternal);
+    const lifecycleFacts = Object.keys(expectedFacts(this.acceptedFaults)).filter(isExternal);
     let isOver = false;
     void Promise.allSettled([work]).then(async () => {
       await this.cluster.wait(2 * startupMs);
@@ -103,7 +103,7 @@ class ModelRun {
     });
     for (let previouslyMissing: string[] = []; !isOver; await this.cluster.wait(startupMs)) {
       const facts = observedFacts(this.cluster);
-      const missingFacts = held.filter((key) => !(key in facts));
+      const missingFacts = lifecycleFacts.filter((key) => !(key in facts));
       assert.deepEqual({ weakened: missingFacts.filter((key) => previouslyMissing.includes(key)) }, { weakened: [] });
       previouslyMissing = missingFacts;
     }
@@ -195,7 +195,7 @@ t.test('every pair of process faults combines, and healing one leaves the other 
   }
 });
 
-const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<void>>> = {
+const testCases: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<void>>> = {
   'a fault that cannot be saved is neither listed nor applied': async (cluster) => {
     cluster.savesLeft = 0;
     await assert.rejects(
@@ -283,6 +283,6 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
   },
 };
 
-for (const [name, body] of Object.entries(examples)) {
+for (const [name, body] of Object.entries(testCases)) {
   t.test(name, async (t) => t.equal(await violationOf(1, ({ cluster }) => body(cluster)), undefined));
 }

@@ -3,7 +3,7 @@ import t from 'tap';
 import { type ClusterObjects, describeUnconverged } from '../src/verdict/convergence.js';
 
 const commonMetadata = { namespace: 'default', generation: 2 };
-const deployment = (status: Deployment['status']): Deployment => ({
+const makeDeployment = (status: Deployment['status']): Deployment => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'web', ...commonMetadata },
@@ -41,7 +41,7 @@ const slice = (addresses: string[], addressType = 'IPv4') => ({
   metadata: { name: 'web-x', namespace: 'default', labels: { 'kubernetes.io/service-name': 'web' } },
   endpoints: [{ addresses, conditions: { ready: true } }],
 });
-const endpoints = (ips: string[]) => ({
+const makeEndpoints = (ips: string[]) => ({
   apiVersion: 'v1',
   kind: 'Endpoints',
   metadata: { name: 'web', namespace: 'default' },
@@ -57,14 +57,14 @@ const withFamilies = (...ipFamilies: string[]) => ({ ...service, spec: { ...serv
 const dualStackStatus = { ...makePod(true).status, podIPs: [{ ip: '127.64.1.9' }, { ip: 'fd00:244::9' }] };
 const settledStatus = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
 const convergedCluster: ClusterObjects = {
-  deployments: [deployment(settledStatus)],
+  deployments: [makeDeployment(settledStatus)],
   replicaSets: [replicaSet(1)],
   statefulSets: [],
   daemonSets: [],
   pods: [makePod(true)],
   services: [service],
   endpointSlices: [slice(['127.64.1.9'])],
-  endpoints: [endpoints(['127.64.1.9'])],
+  endpoints: [makeEndpoints(['127.64.1.9'])],
 };
 
 /** Each case has a title, changes to the converged cluster, and the problems that should be reported. */
@@ -72,14 +72,14 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
   ['everything matches its spec', {}, []],
   [
     'a Deployment whose latest generation was not observed',
-    { deployments: [deployment({ ...settledStatus, observedGeneration: 1 })] },
+    { deployments: [makeDeployment({ ...settledStatus, observedGeneration: 1 })] },
     [/^Deployment default\/web is not reconciled yet$/],
   ],
   [
     'a rollout that is stuck',
     {
       deployments: [
-        deployment({
+        makeDeployment({
           ...settledStatus,
           replicas: 2,
           conditions: [{ type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' }],
@@ -104,7 +104,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
       pods: [{ ...makePod(true), status: dualStackStatus }],
       services: [withFamilies('IPv6')],
       endpointSlices: [slice(['fd00:244::9'], 'IPv6')],
-      endpoints: [endpoints(['fd00:244::9'])],
+      endpoints: [makeEndpoints(['fd00:244::9'])],
     },
     [],
   ],

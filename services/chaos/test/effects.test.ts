@@ -1,7 +1,7 @@
 import { type Fault, parseFault } from '@kubelab/chaos';
 import t from 'tap';
 import { desiredFaultsOf, reconcileCalls } from '../src/desired.js';
-import { effectsOf } from '../src/effects.js';
+import { resolveEffects } from '../src/effects.js';
 
 const cluster = {
   instanceNames: [
@@ -26,10 +26,10 @@ const cluster = {
   leader: 'etcd-raft-2',
   activeInstances: new Map([['scheduler', 'scheduler-1']]),
 };
-const effectsFor = (fault: object) => effectsOf(parseFault(fault), cluster);
+const planEffects = (fault: object) => resolveEffects(parseFault(fault), cluster);
 /** Returns the links that a fault affects, each as `FROM>TO`. */
 const linksOf = (fault: object) =>
-  effectsFor(fault).flatMap((effect) => (effect.kind === 'link' ? [`${effect.at}>${effect.to}`] : []));
+  planEffects(fault).flatMap((effect) => (effect.kind === 'link' ? [`${effect.at}>${effect.to}`] : []));
 
 t.test('targets are resolved to instances at the moment of the injection', async (t) => {
   const cases: readonly (readonly [object, readonly string[]])[] = [
@@ -49,7 +49,7 @@ t.test('targets are resolved to instances at the moment of the injection', async
   ];
   for (const [fault, expectedEffects] of cases)
     t.strictSame(
-      effectsFor(fault).map(({ kind, at }) => `${kind} ${at}`),
+      planEffects(fault).map(({ kind, at }) => `${kind} ${at}`),
       expectedEffects,
       JSON.stringify(fault),
     );
@@ -96,9 +96,9 @@ t.test('a link fault with * affects all linked components except those that heal
     'scheduler-0',
     'scheduler-1',
   ]);
-  const every = linksOf({ kind: 'link', from: '*', to: '*', delay: '1s' });
-  t.notOk(every.some((link) => /chaos|dashboard|endpoint/.test(link)));
-  const [effect] = effectsFor({
+  const allLinks = linksOf({ kind: 'link', from: '*', to: '*', delay: '1s' });
+  t.notOk(allLinks.some((link) => /chaos|dashboard|endpoint/.test(link)));
+  const [effect] = planEffects({
     kind: 'link',
     from: 'etcd-raft-0',
     to: 'etcd-raft-1',
@@ -121,39 +121,39 @@ t.test('impossible faults are rejected with a suggested alternative', async (t) 
     [{ kind: 'link', from: 'scheduler-0', to: 'node-1', delay: '1s' }, /do not talk to each other/],
     [{ kind: 'partition', groups: [['chaos-0'], ['apiserver-0']] }, /needed to heal/],
   ];
-  for (const [fault, expectedMessage] of cases) t.throws(() => effectsFor(fault), { message: expectedMessage }, JSON.stringify(fault));
+  for (const [fault, expectedMessage] of cases) t.throws(() => planEffects(fault), { message: expectedMessage }, JSON.stringify(fault));
   const fault: Fault = { kind: 'kill', target: 'leader' };
-  t.throws(() => effectsOf(fault, { ...cluster, leader: undefined }), { code: 'unavailable' });
+  t.throws(() => resolveEffects(fault, { ...cluster, leader: undefined }), { code: 'unavailable' });
 });
 
 t.test('several faults of a component are combined, and do not affect another component', async (t) => {
   const effects = [
-    ...effectsFor({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', delay: '1s' }),
-    ...effectsFor({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', lossRate: 0.5 }),
-    ...effectsFor({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '1s' }),
-    ...effectsFor({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '2s', full: true }),
-    ...effectsFor({ kind: 'clock', target: 'etcd-raft-0', skew: '5s' }),
-    ...effectsFor({ kind: 'clock', target: 'etcd-raft-0', skew: '-2s' }),
-    ...effectsFor({ kind: 'pause', target: 'etcd-raft-0' }),
-    ...effectsFor({ kind: 'stop', target: 'etcd-raft-0' }),
+    ...planEffects({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', delay: '1s' }),
+    ...planEffects({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', lossRate: 0.5 }),
+    ...planEffects({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '1s' }),
+    ...planEffects({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '2s', full: true }),
+    ...planEffects({ kind: 'clock', target: 'etcd-raft-0', skew: '5s' }),
+    ...planEffects({ kind: 'clock', target: 'etcd-raft-0', skew: '-2s' }),
+    ...planEffects({ kind: 'pause', target: 'etcd-raft-0' }),
+    ...planEffects({ kind: 'stop', target: 'etcd-raft-0' }),
   ];
-  const desired = desiredFaultsOf('etcd-raft-0', effects);
-  t.match(desired, { process: 'down', disk: { fsyncDelayMs: 2_000, full: true }, skewMs: 3_000 });
-  t.strictSame([...desired.links], [['etcd-raft-1', [{ delayMs: 1_000 }, { lossRate: 0.5 }]]]);
+  const desiredFaults = desiredFaultsOf('etcd-raft-0', effects);
+  t.match(desiredFaults, { process: 'down', disk: { fsyncDelayMs: 2_000, full: true }, skewMs: 3_000 });
+  t.strictSame([...desiredFaults.links], [['etcd-raft-1', [{ delayMs: 1_000 }, { lossRate: 0.5 }]]]);
   t.match(desiredFaultsOf('etcd-raft-1', effects), { process: 'running', disk: undefined, skewMs: 0 });
 });
 
 t.test('the planned calls change exactly the faults that differ', async (t) => {
   const fault = { blocked: true, delayMs: 1 };
   const owned = { links: ['a', 'b'], world: true, process: null };
-  const desired = { ...desiredFaultsOf('x', []), links: new Map([['a', [fault]]]) };
-  const foreign = { c: [{ blocked: true }] };
+  const desiredFaults = { ...desiredFaultsOf('x', []), links: new Map([['a', [fault]]]) };
+  const untrackedLinks = { c: [{ blocked: true }] };
   t.strictSame(
-    reconcileCalls(desired, { links: { a: [{ delayMs: 1, blocked: true }], ...foreign }, skewMs: 0 }, owned),
+    reconcileCalls(desiredFaults, { links: { a: [{ delayMs: 1, blocked: true }], ...untrackedLinks }, skewMs: 0 }, owned),
     [],
   );
   t.strictSame(
-    reconcileCalls(desired, { links: { b: [fault], ...foreign }, skewMs: 7, disk: { full: true } }, owned),
+    reconcileCalls(desiredFaults, { links: { b: [fault], ...untrackedLinks }, skewMs: 7, disk: { full: true } }, owned),
     [
       { method: 'debug.links.set', head: { to: 'a', faults: [fault] } },
       { method: 'debug.links.clear', head: { to: 'b' } },
@@ -163,7 +163,7 @@ t.test('the planned calls change exactly the faults that differ', async (t) => {
   );
   const untouched = { links: [], world: false, process: null };
   t.strictSame(
-    reconcileCalls(desiredFaultsOf('x', []), { links: foreign, skewMs: 7 }, untouched),
+    reconcileCalls(desiredFaultsOf('x', []), { links: untrackedLinks, skewMs: 7 }, untouched),
     [],
     'faults that the engine did not set are left unchanged',
   );

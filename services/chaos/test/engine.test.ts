@@ -37,21 +37,21 @@ t.test('each kind of fault is in effect after inject() and is removed after heal
     const cases: readonly (readonly [object, () => boolean])[] = [
       [
         { kind: 'partition', groups: [['leader'], ['etcd-raft']] },
-        () => component('etcd-raft-1').links.fault('etcd-raft-0', 'x')?.blocked === true,
+        () => component('etcd-raft-1').links.faultFor('etcd-raft-0', 'x')?.blocked === true,
       ],
       [
         { kind: 'partition', groups: [['leader'], ['etcd-raft']], oneWay: true },
         () =>
-          component('etcd-raft-1').links.fault('etcd-raft-0', 'x')?.blocked === true &&
+          component('etcd-raft-1').links.faultFor('etcd-raft-0', 'x')?.blocked === true &&
           !component('etcd-raft-0').links.isFaulty('etcd-raft-1'),
       ],
       [
         { kind: 'link', from: 'apiserver', to: 'node-1', messages: ['watch pods'], delay: '2s' },
-        () => component('apiserver-0').links.fault('node-1', 'watch pods ADDED')?.delayMs === 2_000,
+        () => component('apiserver-0').links.faultFor('node-1', 'watch pods ADDED')?.delayMs === 2_000,
       ],
       [
         { kind: 'link', from: 'etcd-raft-0', to: '*', bandwidth: '1KB/s', lossRate: 0.5 },
-        () => component('etcd-raft-0').links.fault('apiserver-0', 'x')?.bandwidthBytesPerSecond === 1_000,
+        () => component('etcd-raft-0').links.faultFor('apiserver-0', 'x')?.bandwidthBytesPerSecond === 1_000,
       ],
       [
         { kind: 'disk', target: 'leader', fsyncDelay: '1s' },
@@ -72,10 +72,10 @@ t.test('each kind of fault is in effect after inject() and is removed after heal
       ],
       [{ kind: 'kill', target: 'node-1', wholeNode: true }, () => cluster.processStates.get('node-1') === 'down'],
     ];
-    for (const [fault, holds] of cases) {
+    for (const [fault, isInEffect] of cases) {
       const record = await cluster.engine.inject(fault, fromCommand);
       t.equal(record.state, 'active', record.text);
-      t.ok(holds(), `${record.text}: in force`);
+      t.ok(isInEffect(), `${record.text}: in force`);
       t.strictSame(await cluster.engine.heal(record.id), { healed: [record.id], notHealed: [] });
       t.ok(isHealthy(cluster), `${record.text}: gone`);
       t.equal(stateOf(cluster, record), 'healed');
@@ -105,7 +105,7 @@ t.test('a fault expires after its duration without removing another fault on the
     const link = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1' };
     const short = await cluster.engine.inject({ ...link, delay: '1s', duration: '5s' }, fromCommand);
     const long = await cluster.engine.inject({ ...link, lossRate: 0.5 }, fromCommand);
-    t.match(links.fault('etcd-raft-1', 'x'), { delayMs: 1_000, lossRate: 0.5 });
+    t.match(links.faultFor('etcd-raft-1', 'x'), { delayMs: 1_000, lossRate: 0.5 });
     await cluster.waitUntil(() => stateOf(cluster, short) === 'healed');
     const { injectedAtMs, healedAtMs = 0 } = cluster.engine.find(short.id) ?? short;
     t.ok(healedAtMs - injectedAtMs >= 5_000 && healedAtMs - injectedAtMs < 6_000);
@@ -261,19 +261,19 @@ t.test('a fault that cannot be injected fails, and leaves nothing behind', async
 t.test('an expired certificate is renewed when its fault ends, also by a restarted engine', async (t) => {
   await inCluster(async (cluster) => {
     const fault = { kind: 'certificate', target: 'node-1' };
-    const healed = await cluster.engine.inject(fault, fromCommand);
-    t.equal(healed.state, 'active');
-    t.ok(cluster.expired.has('node-1'));
+    const untimedFault = await cluster.engine.inject(fault, fromCommand);
+    t.equal(untimedFault.state, 'active');
+    t.ok(cluster.expiredCertificates.has('node-1'));
     await cluster.wait(3_000);
-    t.equal(stateOf(cluster, healed), 'active', 'the fault stays active');
-    t.strictSame(await cluster.engine.heal(healed.id), { healed: [healed.id], notHealed: [] });
-    t.notOk(cluster.expired.has('node-1'));
+    t.equal(stateOf(cluster, untimedFault), 'active', 'the fault stays active');
+    t.strictSame(await cluster.engine.heal(untimedFault.id), { healed: [untimedFault.id], notHealed: [] });
+    t.notOk(cluster.expiredCertificates.has('node-1'));
     t.ok(isHealthy(cluster));
 
     const lasting = await cluster.engine.inject({ ...fault, duration: '2s' }, fromCommand);
     cluster.crashEngine();
     await cluster.wait(3_000);
-    t.ok(cluster.expired.has('node-1'), 'the certificate is not renewed');
+    t.ok(cluster.expiredCertificates.has('node-1'), 'the certificate is not renewed');
     await cluster.startEngine();
     await cluster.waitUntil(() => stateOf(cluster, lasting) === 'healed');
     t.ok(isHealthy(cluster));
@@ -283,7 +283,7 @@ t.test('an expired certificate is renewed when its fault ends, also by a restart
 t.test('a certificate fault ends when the certificate is renewed outside the engine', async (t) => {
   await inCluster(async (cluster) => {
     const record = await cluster.engine.inject({ kind: 'certificate', target: 'node-1' }, fromCommand);
-    cluster.expired.delete('node-1');
+    cluster.expiredCertificates.delete('node-1');
     await cluster.startComponent('node-1');
     await cluster.waitUntil(() => stateOf(cluster, record) === 'healed');
     t.ok(isHealthy(cluster));

@@ -6,7 +6,7 @@ import { missingComponents } from '../src/exercise/set-up.js';
 import { parseScenario } from '../src/scenario/parse.js';
 
 /** Returns the YAML of a troubleshooting exercise, with one line per field. */
-function exerciseWith(overrides: Readonly<Record<string, string>>): string {
+function makeExerciseYaml(overrides: Readonly<Record<string, string>>): string {
   const fields = {
     title: 'A test',
     symptom: '"It is\\nbroken.\\n\\nHelp!"',
@@ -26,7 +26,7 @@ const makeApplyStep = (kind: string, metadata: string) =>
   `[{ apply: { apiVersion: v1, kind: ${kind}, metadata: ${metadata} } }]`;
 
 t.test('an exercise lists its namespaces; conditions default to the exercise namespace', async (t) => {
-  t.match(parseExercise(exerciseWith({ steps: makeApplyStep('Secret', '{ name: a, namespace: exercise-b }') })), {
+  t.match(parseExercise(makeExerciseYaml({ steps: makeApplyStep('Secret', '{ name: a, namespace: exercise-b }') })), {
     summary: { symptom: 'It is broken.\n\nHelp!', level: 1, runsInTab: true },
     namespaces: ['exercise', 'exercise-b'],
     goals: [{ expectation: { condition: { is: 'deployment', namespace: 'exercise', count: 2 } } }],
@@ -34,16 +34,16 @@ t.test('an exercise lists its namespaces; conditions default to the exercise nam
 });
 
 t.test('an exercise lists its requirements', async (t) => {
-  t.match(parseExercise(exerciseWith({ tab: 'false' })).summary, {
+  t.match(parseExercise(makeExerciseYaml({ tab: 'false' })).summary, {
     runsInTab: false,
     needsCommandLine: false,
   });
-  t.match(parseExercise(exerciseWith({ steps: '[backup]' })).summary, {
+  t.match(parseExercise(makeExerciseYaml({ steps: '[backup]' })).summary, {
     runsInTab: false,
     needsCommandLine: true,
   });
   const steps = '[{ stop: dns }, { stop: scheduler }, { wait: node node-2 Ready }]';
-  t.strictSame(missingComponents(parseExercise(exerciseWith({ steps })), ['dns-0', 'node-1']), [
+  t.strictSame(missingComponents(parseExercise(makeExerciseYaml({ steps })), ['dns-0', 'node-1']), [
     'scheduler',
     'node-2',
   ]);
@@ -68,8 +68,8 @@ t.test('an error is reported with its line', async (t) => {
     [{ steps: makeApplyStep('Node', '{ name: a, namespace: exercise }') }, /line 3: Node a: .* only/],
     [{ cleanUp: '[{ sleep: 1s }]' }, /line 8: a cleanUp step/],
   ];
-  for (const [overrides, message] of mistakes) t.throws(() => parseExercise(exerciseWith(overrides)), message);
-  t.throws(() => parseScenario(exerciseWith({})), /this is an exercise/);
+  for (const [overrides, message] of mistakes) t.throws(() => parseExercise(makeExerciseYaml(overrides)), message);
+  t.throws(() => parseScenario(makeExerciseYaml({})), /this is an exercise/);
 });
 
 t.test(
@@ -78,11 +78,11 @@ t.test(
     const simulation = createSimulation({ seed: 1 });
     const { disk } = simulation.world('chaos-0');
     const files = {
-      '/ours/a.yaml': exerciseWith({}),
-      '/theirs/a.yaml': exerciseWith({ level: '2' }),
-      '/theirs/b.yml': exerciseWith({}),
-      '/theirs/My File.yaml': exerciseWith({}),
-      '/theirs/wrong.yaml': exerciseWith({ level: '0' }),
+      '/ours/a.yaml': makeExerciseYaml({}),
+      '/theirs/a.yaml': makeExerciseYaml({ level: '2' }),
+      '/theirs/b.yml': makeExerciseYaml({}),
+      '/theirs/My File.yaml': makeExerciseYaml({}),
+      '/theirs/wrong.yaml': makeExerciseYaml({ level: '0' }),
       '/theirs/notes.txt': '',
     };
     const writeAndList = async () => {

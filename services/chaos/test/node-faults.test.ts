@@ -1,6 +1,6 @@
 import { type NodeFacts, parseFault } from '@kubelab/chaos';
 import t from 'tap';
-import { effectsOf, warningsOf } from '../src/effects.js';
+import { resolveEffects, warningsOf } from '../src/effects.js';
 import { SimulatedCluster } from './cluster.js';
 import { testSite } from './site.js';
 
@@ -11,7 +11,7 @@ const fromCommand = { origin: 'command' } as const;
 function resolve(faultSpec: object, facts: Partial<NodeFacts> = {}) {
   const fault = parseFault(faultSpec);
   const cluster = { instanceNames, activeInstances: new Map(), site: testSite(facts) };
-  return { effects: effectsOf(fault, cluster), warnings: warningsOf(fault, cluster) };
+  return { effects: resolveEffects(fault, cluster), warnings: warningsOf(fault, cluster) };
 }
 
 t.test('a power-off does not kill a kube-proxy that serves other nodes', async (t) => {
@@ -68,16 +68,16 @@ t.test('a power-off disconnects the node before it kills, even if the engine cra
     await cluster.run(async () => {
       await cluster.startAll();
       const { hits: onNode } = cluster.component('node-1');
-      const deaths: string[] = [];
+      const kills: string[] = [];
       // Records whether the node was already disconnected ("silent") when each process was killed.
-      cluster.beforeDown = (name) => deaths.push(`${name} ${onNode.has('f1') ? 'silent' : 'connected'}`);
+      cluster.beforeDown = (name) => kills.push(`${name} ${onNode.has('f1') ? 'silent' : 'connected'}`);
       void cluster.engine.inject(powerOff, fromCommand);
       await cluster.waitUntil(() => cluster.engine.list().length > 0, 1);
       await cluster.wait(crashAfterMs);
       cluster.crashEngine();
       await cluster.startEngine();
       if (cluster.engine.list().length === 0) await cluster.engine.inject(powerOff, fromCommand);
-      t.strictSame(deaths, ['node-1 silent', 'kube-proxy-1 silent'], `killed after ${crashAfterMs} ms`);
+      t.strictSame(kills, ['node-1 silent', 'kube-proxy-1 silent'], `killed after ${crashAfterMs} ms`);
       t.strictSame(await cluster.engine.heal('f1'), { healed: ['f1'], notHealed: [] });
       t.strictSame(
         instanceNames.flatMap((name) => [...cluster.component(name).hits.keys()]),

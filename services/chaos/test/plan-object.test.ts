@@ -22,7 +22,7 @@ const plan = (situation: Partial<PlanInput>) =>
 
 t.test('scheduled faults are injected when they are due, once each time', async (t) => {
   const later = { ...once, startAfterMs: 5_000 };
-  const every = { startAfterMs: 5_000, everyMs: 60_000, times: 3 };
+  const repeatingSchedule = { startAfterMs: 5_000, everyMs: 60_000, times: 3 };
   // Each row has a title, the input, the number of the injection that is due, and the delay until the next
   // injection.
   const cases: readonly (readonly [string, Partial<PlanInput>, number | undefined, number | undefined])[] = [
@@ -44,29 +44,29 @@ t.test('scheduled faults are injected when they are due, once each time', async 
       undefined,
       undefined,
     ],
-    ['the next one is due', { schedule: every, records: [makeRecord(0, 'healed')], nowMs: 61_000 }, 1, undefined],
+    ['the next one is due', { schedule: repeatingSchedule, records: [makeRecord(0, 'healed')], nowMs: 61_000 }, 1, undefined],
     [
       'the next injection is not due yet',
-      { schedule: every, records: [makeRecord(0, 'healed')], nowMs: 31_000 },
+      { schedule: repeatingSchedule, records: [makeRecord(0, 'healed')], nowMs: 31_000 },
       undefined,
       30_000,
     ],
-    ['due after a failure', { schedule: every, records: [makeRecord(0, 'failed')], nowMs: 61_000 }, 1, undefined],
+    ['due after a failure', { schedule: repeatingSchedule, records: [makeRecord(0, 'failed')], nowMs: 61_000 }, 1, undefined],
     [
       'no injection while the previous one is active',
-      { schedule: every, records: [makeRecord(0, 'active')], nowMs: 99_000 },
+      { schedule: repeatingSchedule, records: [makeRecord(0, 'active')], nowMs: 99_000 },
       undefined,
       undefined,
     ],
     [
       'all are done',
-      { schedule: every, records: [makeRecord(2, 'healed')], nowMs: 999_000 },
+      { schedule: repeatingSchedule, records: [makeRecord(2, 'healed')], nowMs: 999_000 },
       undefined,
       undefined,
     ],
     [
       'only the status records the earlier injections',
-      { schedule: every, status: { injections: 2, injectedAt: '1970-01-01T00:01:00Z' }, nowMs: 119_000 },
+      { schedule: repeatingSchedule, status: { injections: 2, injectedAt: '1970-01-01T00:01:00Z' }, nowMs: 119_000 },
       undefined,
       1_000,
     ],

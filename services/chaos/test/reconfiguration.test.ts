@@ -129,8 +129,8 @@ t.test('the linearizability check continues while all etcd members are replaced'
     for (const name of ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2']) await remove(name);
     await addMember('etcd-raft-0');
     const { clock } = world;
-    const [endMs, monotonicMs] = [clock.nowMs(), clock.monotonicMs()];
-    await cluster.waitUntil(() => verdict.status().store.checkedTo > endMs && verdict.wroteAfter(monotonicMs));
+    const [replacedAtMs, monotonicMs] = [clock.nowMs(), clock.monotonicMs()];
+    await cluster.waitUntil(() => verdict.status().store.checkedTo > replacedAtMs && verdict.wroteAfter(monotonicMs));
     t.equal(verdict.status().store.linearizable, true);
     t.ok(memberNames.includes(verdict.raft.leader ?? ''));
     t.match(verdict.status().services.skipped, /^this cluster has no controller-manager and no scheduler/);
@@ -147,12 +147,12 @@ t.test("learners are ignored when computing the leader's majority", async (t) =>
 
 t.test('the watch of a removed apiserver is checked for gaps up to its last event', async (t) => {
   const ledger = new WatchLedger();
-  const event = (resourceVersion: number) =>
+  const makeEvent = (resourceVersion: number) =>
     ({ type: 'MODIFIED', name: 'a', content: '', resourceVersion }) as const;
   for (const watch of ['complete', 'skipping']) ledger.addWatch(watch, 0);
-  for (const version of [1, 2, 3]) ledger.wrote(event(version));
-  ledger.event('complete', event(1));
-  ledger.event('skipping', event(2));
+  for (const version of [1, 2, 3]) ledger.wrote(makeEvent(version));
+  ledger.recordEvent('complete', makeEvent(1));
+  ledger.recordEvent('skipping', makeEvent(2));
   ledger.removeWatch('complete');
   t.equal(ledger.counts().gaps, 0);
   ledger.removeWatch('skipping');

@@ -4,7 +4,7 @@ import type { FaultRecord } from '@kubelab/chaos';
 import { Recorder } from '@kubelab/checker';
 import type { Incident } from '@kubelab/history/incidents';
 import t from 'tap';
-import { failoverReport } from '../src/report/failover-report.js';
+import { buildFailoverReport } from '../src/report/failover-report.js';
 import { FailureLog } from '../src/report/failure-log.js';
 import { GapLog } from '../src/report/gap-log.js';
 import { OperationLog, writeOutcomes } from '../src/report/operation-log.js';
@@ -12,7 +12,7 @@ import { leaderOf, RaftLog } from '../src/report/raft-log.js';
 import { ReadinessLog } from '../src/report/readiness-log.js';
 import { checkReport } from '../src/scenario/evaluate.js';
 
-const healed: FaultRecord = {
+const healedFault: FaultRecord = {
   id: 'f1',
   fault: { kind: 'kill', target: 'node-1' },
   text: 'kill node-1',
@@ -106,8 +106,8 @@ t.test('a report contains the measurements between injection and recovery', (t) 
 
   const faultRecord = { id: 'f1', text: 'kill leader' };
   const desiredReplicas = new Map([['ReplicaSet default/web', 3]]);
-  const span = { fromMs: 1_000, toMs: 2_000, healedMs: 1_500, judgedToMs: 2_500, desiredReplicas };
-  const { text, ...metrics } = failoverReport(faultRecord, measured, span);
+  const span = { fromMs: 1_000, toMs: 2_000, healedAtMs: 1_500, judgedToMs: 2_500, desiredReplicas };
+  const { text, ...metrics } = buildFailoverReport(faultRecord, measured, span);
   t.strictSame(metrics, {
     faultId: 'f1',
     leaderlessMs: 350,
@@ -122,14 +122,14 @@ t.test('a report contains the measurements between injection and recovery', (t) 
     text.join('\n'),
     /kill leader: observed for 1.0 s\nwithout a leader for 350 ms; leaders: a, then b\n/,
   );
-  const recorded = failoverReport(faultRecord, measured, span, killOfLeader);
+  const recorded = buildFailoverReport(faultRecord, measured, span, killOfLeader);
   t.match(recorded, { incidentId: 4, leaderlessMs: 312, lostWrites: 0 }, 'the incident has the exact times');
   t.match(recorded.text.join('\n'), /for 312 ms; .*\nb leads after 0.3 s\n[\s\S]*'kubelab incidents 4'/);
   const paused = { ...faultRecord, fault: { kind: 'pause', target: 'leader' } } as const;
   const withoutExit = { ...killOfLeader, steps: killOfLeader.steps.filter(({ number }) => number !== 2) };
-  t.match(failoverReport(paused, measured, span, withoutExit), { leaderlessMs: 320 }, 'from the injection');
-  t.match(failoverReport(faultRecord, measured, span, withoutExit), { leaderlessMs: 350 }, 'from the polls');
-  const off = failoverReport(
+  t.match(buildFailoverReport(paused, measured, span, withoutExit), { leaderlessMs: 320 }, 'from the injection');
+  t.match(buildFailoverReport(faultRecord, measured, span, withoutExit), { leaderlessMs: 350 }, 'from the polls');
+  const off = buildFailoverReport(
     faultRecord,
     { ...measured, raft: new RaftLog() },
     { ...span, judgedToMs: undefined },
@@ -138,7 +138,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   t.strictSame(new Set(Object.values(none)), new Set(['f1', null]), 'nothing was measured');
   t.match(lines.at(-1), /the verdict was off/);
 
-  const unjudged = failoverReport(faultRecord, measured, { ...span, judgedToMs: 1_400 });
+  const unjudged = buildFailoverReport(faultRecord, measured, { ...span, judgedToMs: 1_400 });
   t.match(unjudged, { lostWrites: null, ambiguousWrites: null, longestSilenceMs: 800 });
   t.match(unjudged.text.join('\n'), /could not be checked/);
   t.end();
@@ -153,10 +153,10 @@ t.test('a metric is 0 without a disruption; without a recovery it is null and fa
     failures: new FailureLog(),
   };
   const desiredReplicas = new Map([['ReplicaSet default/web', 2]]);
-  const span = { fromMs: 10, toMs: 100, healedMs: 50, judgedToMs: 100, desiredReplicas };
-  const buildReport = () => failoverReport(healed, none, span);
+  const span = { fromMs: 10, toMs: 100, healedAtMs: 50, judgedToMs: 100, desiredReplicas };
+  const buildReport = () => buildFailoverReport(healedFault, none, span);
   const meets = (metric: 'reschedule' | 'watchResumeGap') =>
-    checkReport({ is: 'report', metric, comparison: '<=', value: 60_000 }, { ...healed, report: buildReport() })
+    checkReport({ is: 'report', metric, comparison: '<=', value: 60_000 }, { ...healedFault, report: buildReport() })
       .holds;
   t.match(buildReport(), { rescheduleMs: 0, watchResumeGapMs: 0 });
   t.ok(meets('reschedule'));

@@ -4,7 +4,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import t from 'tap';
 import { outlineOf } from '../src/scenario/outline.js';
-import { filesOf, parseScenario } from '../src/scenario/parse.js';
+import { listReferencedFiles, parseScenario } from '../src/scenario/parse.js';
 
 function parseAndOutline(step: string) {
   return parseScenario(`steps:\n  - ${step}\n`).steps.map(outlineOf);
@@ -45,7 +45,7 @@ t.test('no step of a built-in lab shows scenario syntax', async (t) => {
   const sentences = labs.flatMap(({ name }) => {
     const readLabFile = (file: string) => readFileSync(new URL(`${name}/${file}`, root), 'utf8');
     const labYaml = readLabFile('lab.yaml');
-    const files = Object.fromEntries(filesOf(labYaml).map((file) => [file, readLabFile(file)]));
+    const files = Object.fromEntries(listReferencedFiles(labYaml).map((file) => [file, readLabFile(file)]));
     return parseScenario(labYaml, files).steps.map((step) => outlineOf(step).sentence);
   });
   t.ok(sentences.length > labs.length);

@@ -5,10 +5,10 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { parseCondition } from '../src/scenario/condition.js';
 import { readScenarioFile } from '../src/scenario/file.js';
-import { filesOf, parseScenario } from '../src/scenario/parse.js';
+import { listReferencedFiles, parseScenario } from '../src/scenario/parse.js';
 
 /** Invalid scenarios with the expected error and line. */
-const errors: readonly (readonly [what: string, text: string, error: RegExp])[] = [
+const errorCases: readonly (readonly [what: string, text: string, error: RegExp])[] = [
   ['no map', '- a\n', /^line 1: a scenario is a map with the fields title, goal, look, steps/],
   ['no steps', 'title: a\nsteps: []\n', /^line 2: steps must be a list/],
   ['an unknown field', 'title: a\nstep: []\n', /^line 2: a scenario has no field 'step'/],
@@ -88,7 +88,7 @@ const errors: readonly (readonly [what: string, text: string, error: RegExp])[] 
   ['YAML', 'steps:\n  - sleep: [1s\n', /^line \d: /],
 ];
 
-for (const [title, text, error] of errors)
+for (const [title, text, error] of errorCases)
   t.test(`an error in a scenario is reported with its line: ${title}`, (t) => {
     t.throws(() => parseScenario(text), { name: 'ScenarioError', message: error });
     t.end();
@@ -180,7 +180,7 @@ t.test('every lab can be parsed, and has a README that explains its purpose', (t
   for (const { name } of labDirectories) {
     const text = readFileSync(join(root, name, 'lab.yaml'), 'utf8');
     const files = Object.fromEntries(
-      filesOf(text).map((file) => [file, readFileSync(join(root, name, file), 'utf8')]),
+      listReferencedFiles(text).map((file) => [file, readFileSync(join(root, name, file), 'utf8')]),
     );
     const { title, goal, look, steps } = parseScenario(text, files);
     t.ok(title !== '' && goal !== '' && look.length > 0, name);

@@ -38,19 +38,19 @@ function makeVerdictReport(state: VerdictState): VerdictReport {
 
 /**
  * Runs a scenario that expects a certain verdict (the result of the consistency checks), and returns its last
- * event. The fake verdict's state is `during` while it runs and `finalState` after it was stopped.
+ * event. The fake verdict's state is `stateWhileRunning` while it runs and `finalState` after it was stopped.
  */
-async function outcome(expected: string, during: VerdictState, finalState: VerdictState) {
+async function outcome(expectedVerdict: string, stateWhileRunning: VerdictState, finalState: VerdictState) {
   const { events } = await runScenario(
-    `title: a test\nsteps:\n  - expect: verdict ${expected}\n`,
-    during,
+    `title: a test\nsteps:\n  - expect: verdict ${expectedVerdict}\n`,
+    stateWhileRunning,
     finalState,
   );
   return events.at(-1);
 }
 
 /** Runs a scenario. Calls proceed() ten seconds after a step begins to wait for the user. */
-async function runScenario(scenarioYaml: string, during: VerdictState, finalState: VerdictState, stepwise = false) {
+async function runScenario(scenarioYaml: string, stateWhileRunning: VerdictState, finalState: VerdictState, stepwise = false) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('chaos-0');
   let isVerdictRunning = false;
@@ -58,10 +58,10 @@ async function runScenario(scenarioYaml: string, during: VerdictState, finalStat
   const verdict = {
     raft: new RaftLog(),
     wroteAfter: () => true,
-    status: () => makeVerdictReport(isVerdictRunning ? during : 'off'),
+    status: () => makeVerdictReport(isVerdictRunning ? stateWhileRunning : 'off'),
     start: () => {
       isVerdictRunning = true;
-      return makeVerdictReport(during);
+      return makeVerdictReport(stateWhileRunning);
     },
     stop: async () => makeVerdictReport(finalState),
   };
@@ -75,7 +75,7 @@ async function runScenario(scenarioYaml: string, during: VerdictState, finalStat
       verdict,
       notReady: async () => [],
       writeThrough: async () => undefined,
-      get: async () => undefined,
+      httpGet: async () => undefined,
       silence: async (name) => (name === 'node-1' ? undefined : `${name} is silent`),
       calls: { componentNames: [], call: unused },
       issueCertificate: unused,
@@ -122,8 +122,8 @@ t.test('in stepwise mode, a step with a lesson shows the lesson and waits for th
 });
 
 t.test('a `component` condition reports why the component does not respond', async (t) => {
-  const stepResultOf = async (expected: string) => {
-    const { events } = await runScenario(`steps:\n  - expect: ${expected}\n`, 'clean', 'clean');
+  const stepResultOf = async (condition: string) => {
+    const { events } = await runScenario(`steps:\n  - expect: ${condition}\n`, 'clean', 'clean');
     return events.find((event) => 'state' in event && event.state !== 'running');
   };
   t.match(await stepResultOf('component node-1 answers'), { state: 'passed' });

@@ -64,10 +64,10 @@ t.test(
 );
 
 t.test('ten seconds without a response are a violation if the Service has ready endpoints', async (t) => {
-  const down = new Set<string>();
+  const downHosts = new Set<string>();
   let readyEndpoints = 2;
   const { simulation, nodes, verdict } = createVerdict({
-    request: async ({ host }) => (down.has(host) ? 'connection refused' : undefined),
+    request: async ({ host }) => (downHosts.has(host) ? 'connection refused' : undefined),
     readyEndpoints: () => readyEndpoints,
   });
   for (const node of ['10.0.0.1', '10.0.0.2']) nodes.add(node);
@@ -76,23 +76,23 @@ t.test('ten seconds without a response are a violation if the Service has ready 
     return verdict.status().outageMs;
   };
   await verdict.start();
-  down.add('10.0.0.1');
+  downHosts.add('10.0.0.1');
   t.equal(
     await advanceAndGetOutage(60_000),
     undefined,
     'one of two proxies is killed: every second request succeeds',
   );
   t.ok(verdict.status().failed > 500);
-  down.add('10.0.0.2');
+  downHosts.add('10.0.0.2');
   t.equal(await advanceAndGetOutage(9_000), undefined, 'an outage below 10 s is not a violation');
-  down.delete('10.0.0.2');
+  downHosts.delete('10.0.0.2');
   await advanceAndGetOutage(1_000);
-  down.add('10.0.0.2');
+  downHosts.add('10.0.0.2');
   readyEndpoints = 0;
   t.equal(await advanceAndGetOutage(60_000), undefined, 'no pod is ready');
   readyEndpoints = 2;
   t.ok(((await advanceAndGetOutage(12_000)) ?? 0) > 10_000, 'both proxies are stopped');
-  down.clear();
+  downHosts.clear();
   t.ok(((await advanceAndGetOutage(5_000)) ?? 0) > 10_000, 'the violation is still reported after the recovery');
   await verdict.stop();
 });

@@ -15,7 +15,7 @@ export function simulatedSupervisor(cluster: SimulatedCluster): WireService {
         const components = [...cluster.processStates.keys()].map((name) => ({
           name,
           state: stateOf(name),
-          certificateExpired: cluster.expired.has(name) ? 'yesterday' : null,
+          certificateExpired: cluster.expiredCertificates.has(name) ? 'yesterday' : null,
         }));
         return { head: { components }, payload: noBytes };
       },
@@ -38,14 +38,14 @@ export function simulatedSupervisor(cluster: SimulatedCluster): WireService {
 }
 
 async function applyAction(cluster: SimulatedCluster, name: string, action: unknown): Promise<void> {
-  const { simulation, processStates, expired } = cluster;
+  const { simulation, processStates, expiredCertificates } = cluster;
   const state = processStates.get(name);
   const startComponent = async (): Promise<void> => {
     processStates.set(name, 'running');
-    if (!expired.has(name)) await cluster.startComponent(name);
+    if (!expiredCertificates.has(name)) await cluster.startComponent(name);
   };
-  if (action === 'expire') expired.add(name);
-  if (action === 'renew') expired.delete(name);
+  if (action === 'expire') expiredCertificates.add(name);
+  if (action === 'renew') expiredCertificates.delete(name);
   if (state === 'down' && action !== 'start' && action !== 'restart') return;
   switch (action) {
     case 'kill':

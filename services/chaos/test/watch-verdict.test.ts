@@ -6,9 +6,9 @@ import t from 'tap';
 import { GapLog } from '../src/report/gap-log.js';
 import { WatchVerdict } from '../src/verdict/watch-verdict.js';
 
-const encode = (value: unknown) => new TextEncoder().encode(`${JSON.stringify(value)}\n`);
-const emptyListBody = encode({ kind: 'ConfigMapList', metadata: { resourceVersion: '1' }, items: [] });
-const bookmarkBytes = encode({
+const encodeJsonLine = (value: unknown) => new TextEncoder().encode(`${JSON.stringify(value)}\n`);
+const emptyListBody = encodeJsonLine({ kind: 'ConfigMapList', metadata: { resourceVersion: '1' }, items: [] });
+const bookmarkBytes = encodeJsonLine({
   type: 'BOOKMARK',
   object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { resourceVersion: '1' } },
 });

@@ -57,8 +57,8 @@ export async function startCloudControllerManager(
   let servesIngresses = false;
   // Ingress traffic flows through the leader, so a short Lease lets a standby take over quickly.
   const isUrgent = () => servesIngresses && currentValueOf(config.hasStandby ?? false);
-  const hurryIfUrgent = () => {
-    if (isUrgent()) elector.hurry();
+  const shortenLeaseIfNeeded = () => {
+    if (isUrgent()) elector.renewNow();
   };
   const ingresses = ingressController({
     host: config.ingressHost,
@@ -71,7 +71,7 @@ export async function startCloudControllerManager(
     nodePorts: config.ingressNodePorts,
     serving: (isServing) => {
       servesIngresses = isServing;
-      hurryIfUrgent();
+      shortenLeaseIfNeeded();
     },
   });
   let hasObservedLease = false;
@@ -97,7 +97,7 @@ export async function startCloudControllerManager(
     },
   });
   elector.start();
-  const stopFollowing = onChange(config.hasStandby ?? false, hurryIfUrgent);
+  const stopFollowing = onChange(config.hasStandby ?? false, shortenLeaseIfNeeded);
   return {
     address: server.address,
     role: () => (elector.isLeader ? 'active' : 'standby'),

@@ -28,13 +28,13 @@ t.test('the CSI driver creates, attaches, clones and deletes disks, even under a
   const results = await Promise.allSettled(nodes.map(publish));
   const [winner = '', ...otherWinners] = nodes.filter((_, index) => results[index]?.status === 'fulfilled');
   t.strictSame(otherWinners, [], 'only one of three concurrent attach calls succeeds');
-  const device = diskPaths(directory, 'a').device(winner);
-  writeFileSync(`${device}/file`, 'text');
-  chmodSync(`${device}/file`, 0o640);
+  const devicePath = diskPaths(directory, 'a').device(winner);
+  writeFileSync(`${devicePath}/file`, 'text');
+  chmodSync(`${devicePath}/file`, 0o640);
   // gRPC code 9 is FAILED_PRECONDITION: the disk is still attached.
   await t.rejects(csi.deleteVolume({ volumeId: 'a' }), { code: 9 });
   await csi.controllerUnpublishVolume({ volumeId: 'a', nodeId: winner });
-  t.notOk(existsSync(device));
+  t.notOk(existsSync(devicePath));
 
   await csi.createVolume({
     name: 'b',

@@ -13,7 +13,7 @@ const { log } = telemetry;
  * Creates an `IngressFront`, the Ingress controller's reverse proxy, with a fake apiserver that returns empty
  * lists or never responds. `watches` collects the watch requests.
  */
-function frontAt(host: string, responds: boolean) {
+function createFront(host: string, responds: boolean) {
   const watches: ApiRequest[] = [];
   const never = new Promise<never>(() => {});
   const body = Buffer.from(JSON.stringify({ metadata: { resourceVersion: '1' }, items: [] }));
@@ -44,7 +44,7 @@ function frontAt(host: string, responds: boolean) {
 }
 
 t.test('stopping the controllers aborts a start that waits for the apiserver', async (t) => {
-  const { front, stopping } = frontAt('127.0.0.1', false);
+  const { front, stopping } = createFront('127.0.0.1', false);
   const started = front.start();
   stopping.abort();
   t.equal(await started, undefined);
@@ -52,7 +52,7 @@ t.test('stopping the controllers aborts a start that waits for the apiserver', a
 
 t.test('if listening fails, the watch on Secrets is stopped', async (t) => {
   // A documentation address, which this machine does not have.
-  const { front, watches } = frontAt('198.51.100.7', true);
+  const { front, watches } = createFront('198.51.100.7', true);
   await t.rejects(front.start(), { code: 'EADDRNOTAVAIL' });
   const secrets = watches.find(({ path }) => path.endsWith('/secrets'));
   t.equal(secrets?.signal?.aborted, true);

@@ -66,7 +66,7 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
   const transport = cluster.transportOf(user);
   let isUrgent = false;
   let isCutOff = false;
-  const elector = (identity: string, isUnresponsive: () => boolean) =>
+  const createElector = (identity: string, isUnresponsive: () => boolean) =>
     new LeaderElector({
       world: cluster.world,
       log: silentTelemetry(cluster.world, 'cloud-controller-manager', identity).log,
@@ -79,12 +79,12 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
       isUrgent: () => isUrgent,
       lead: waitForAbort,
     });
-  const [firstElector, secondElector] = [elector('first', () => isCutOff), elector('second', () => false)];
+  const [firstElector, secondElector] = [createElector('first', () => isCutOff), createElector('second', () => false)];
   firstElector.start();
   await cluster.waitUntil('the first leads', () => firstElector.isLeader);
   secondElector.start();
   isUrgent = true;
-  firstElector.hurry();
+  firstElector.renewNow();
   await cluster.advance(electionTimes.leaseDurationMs);
   t.notOk(secondElector.isLeader);
   isCutOff = true;
@@ -94,7 +94,7 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
 });
 
 t.test('requests avoid the pods of an unresponsive node, unless there are no other pods', async (t) => {
-  const get = (node: string): Node => ({
+  const makeNode = (node: string): Node => ({
     apiVersion: 'v1',
     kind: 'Node',
     metadata: { name: node },
@@ -105,7 +105,7 @@ t.test('requests avoid the pods of an unresponsive node, unless there are no oth
   });
   const checks = new NodeChecks(
     createRealWorld({ host: 'test' }),
-    { get },
+    { get: makeNode },
     {
       names: ['node-1', 'node-2'],
       openProbe: (target) => ({ check: async () => target.name === 'node-1', close: () => {} }),

@@ -46,7 +46,7 @@ async function startIngress(
         '/retry': { backends: [{ host: '127.64.9.9', port, name: 'web-0' }, liveBackend] },
         '/two': { backends: [liveBackend, liveBackend] },
         '/empty': { backends: [] },
-        '/denied': { backends: [], forbidden: liveBackend },
+        '/denied': { backends: [], deniedBackend: liveBackend },
       };
       return { service: 'default/web', ingress: 'default/shop', rule, backends: [liveBackend], ...routesByPath[rule] };
     },

@@ -27,7 +27,7 @@ function rule(host: string | undefined, ...paths: readonly string[]) {
   };
 }
 
-const find = (table: RouteTable, url: string) => {
+const findService = (table: RouteTable, url: string) => {
   const slash = url.indexOf('/');
   return table.find(url.slice(0, slash), url.slice(slash))?.service;
 };
@@ -54,17 +54,17 @@ t.test('paths match as in the examples of the Kubernetes documentation', async (
   ];
   for (const [type, path, requestPath, matches] of cases) {
     const table = new RouteTable([ingress('a', { rules: [rule(undefined, `${type} ${path}`)] })]);
-    t.equal(find(table, `any.example${requestPath}`) !== undefined, matches, `${type} ${path}: ${requestPath}`);
+    t.equal(findService(table, `any.example${requestPath}`) !== undefined, matches, `${type} ${path}: ${requestPath}`);
   }
 });
 
 t.test('the longest matching path wins, and Exact wins over Prefix', async (t) => {
   const paths = ['Prefix /', 'Prefix /aaa', 'Prefix /aaa/bbb', 'Exact /aaa'];
   const table = new RouteTable([ingress('a', { rules: [rule('h', ...paths)] })]);
-  t.equal(find(table, 'h/aaa/bbb/c'), 'h Prefix /aaa/bbb');
-  t.equal(find(table, 'h/aaa/c'), 'h Prefix /aaa');
-  t.equal(find(table, 'h/aaa'), 'h Exact /aaa');
-  t.equal(find(table, 'h/ccc'), 'h Prefix /');
+  t.equal(findService(table, 'h/aaa/bbb/c'), 'h Prefix /aaa/bbb');
+  t.equal(findService(table, 'h/aaa/c'), 'h Prefix /aaa');
+  t.equal(findService(table, 'h/aaa'), 'h Exact /aaa');
+  t.equal(findService(table, 'h/ccc'), 'h Prefix /');
 });
 
 t.test(
@@ -72,10 +72,10 @@ t.test(
   async (t) => {
     const hosts = ['www.Example.com', '*.example.com', undefined];
     const table = new RouteTable([ingress('a', { rules: hosts.map((host) => rule(host, 'Prefix /')) })]);
-    t.equal(find(table, 'www.example.com/'), 'www.Example.com Prefix /');
-    t.equal(find(table, 'api.example.com/'), '*.example.com Prefix /');
-    t.equal(find(table, 'a.b.example.com/'), 'Prefix /');
-    t.equal(find(table, 'example.com/'), 'Prefix /');
+    t.equal(findService(table, 'www.example.com/'), 'www.Example.com Prefix /');
+    t.equal(findService(table, 'api.example.com/'), '*.example.com Prefix /');
+    t.equal(findService(table, 'a.b.example.com/'), 'Prefix /');
+    t.equal(findService(table, 'example.com/'), 'Prefix /');
   },
 );
 
@@ -87,10 +87,10 @@ t.test(
       ingress('b', { rules: [rule('b', 'Prefix /x')] }),
       ingress('c', { defaultBackend: makeBackend('everything else') }),
     ]);
-    t.equal(find(table, 'a/y'), 'rest of a');
-    t.equal(find(table, 'b/y'), 'everything else');
-    t.equal(find(table, 'c/x'), 'everything else');
-    t.equal(find(new RouteTable([]), 'a/'), undefined);
+    t.equal(findService(table, 'a/y'), 'rest of a');
+    t.equal(findService(table, 'b/y'), 'everything else');
+    t.equal(findService(table, 'c/x'), 'everything else');
+    t.equal(findService(new RouteTable([]), 'a/'), undefined);
   },
 );
 
@@ -105,5 +105,5 @@ t.test('the older of two Ingresses with the same host and path applies', async (
     ingressCreatedAt('a', '2026-01-02T00:00:00Z'),
     ingressCreatedAt('b', '2026-01-01T00:00:00Z'),
   ]);
-  t.equal(find(table, 'h/'), 'b');
+  t.equal(findService(table, 'h/'), 'b');
 });

@@ -21,12 +21,12 @@ t.test(
     t.strictSame(serviceA.metadata.finalizers, [finalizer]);
     t.strictSame(serviceA.status?.loadBalancer, { ingress: [{ ip: '127.160.0.1', ipMode: 'VIP' }] });
     await cluster.waitUntil('the Events are written', async () => (await cluster.events()).length >= 4);
-    const ensured = await cluster.events('EnsuredLoadBalancer');
+    const ensuredEvents = await cluster.events('EnsuredLoadBalancer');
     t.strictSame(
       await cluster.events('EnsuringLoadBalancer'),
       Array(2).fill('EnsuringLoadBalancer: Ensuring load balancer'),
     );
-    t.strictSame(ensured, Array(2).fill('EnsuredLoadBalancer: Ensured load balancer'));
+    t.strictSame(ensuredEvents, Array(2).fill('EnsuredLoadBalancer: Ensured load balancer'));
 
     await cluster.delete(serviceKind, 'a');
     await cluster.waitUntil('a is gone', async () => (await cluster.find(serviceKind, 'a')) === undefined);

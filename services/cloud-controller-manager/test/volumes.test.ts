@@ -3,9 +3,9 @@ import type { PersistentVolume, PersistentVolumeClaim, VolumeAttachment } from '
 import { attachmentName, volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import { diskDriver as driver } from '@kubelab/api/machine-disks';
 import { controllerCalls } from '@kubelab/wire/csi';
-import { createGrpcClient, exchangeOf } from '@kubelab/wire/grpc';
+import { createGrpcClient, createDispatcher } from '@kubelab/wire/grpc';
 import t from 'tap';
-import { type DiskStore, diskController } from '../src/machine/disks/controller-plugin.js';
+import { type DiskStore, createDiskController } from '../src/machine/disks/controller-plugin.js';
 import type { DiskRecord } from '../src/machine/disks/folder.adapter.js';
 import { claimKind, storageClassKind, volumeKind } from '../src/volumes/kinds.js';
 import { CloudCluster } from './harness.js';
@@ -14,7 +14,7 @@ import { CloudCluster } from './harness.js';
 class MemoryDisks implements DiskStore {
   readonly records = new Map<string, DiskRecord>();
   /** The node to which each disk is attached. */
-  readonly holders = new Map<string, string>();
+  readonly attachedNodes = new Map<string, string>();
   /** Makes every detach fail, as on a paused node. */
   isFrozen = false;
   list = async () => [...this.records.keys()].sort();
@@ -22,10 +22,10 @@ class MemoryDisks implements DiskStore {
   save = async (id: string, record: DiskRecord) => void this.records.set(id, record);
   create = this.save;
   remove = async (id: string) => void this.records.delete(id);
-  holderOf = async (id: string) => this.holders.get(id);
+  attachedNodeOf = async (id: string) => this.attachedNodes.get(id);
   attach = async (id: string, node: string) =>
-    this.holders.set(id, this.holders.get(id) ?? node).get(id) === node;
-  detach = async (id: string) => !this.isFrozen && this.holders.delete(id);
+    this.attachedNodes.set(id, this.attachedNodes.get(id) ?? node).get(id) === node;
+  detach = async (id: string) => !this.isFrozen && this.attachedNodes.delete(id);
 }
 
 async function startWithDriver(t: Parameters<typeof CloudCluster.start>[0]) {
@@ -34,7 +34,7 @@ async function startWithDriver(t: Parameters<typeof CloudCluster.start>[0]) {
   let connectCalls = 0;
   const connect = async ({ hasNode }: { readonly hasNode: (name: string) => boolean }) => {
     connectCalls += 1;
-    return createGrpcClient(controllerCalls, exchangeOf(controllerCalls, diskController(disks, hasNode)));
+    return createGrpcClient(controllerCalls, createDispatcher(controllerCalls, createDiskController(disks, hasNode)));
   };
   await cluster.addNode('node-1');
   cluster.startControllers({ name: 'test', disks: { driver, storageClassName: 'disk', connect } });
@@ -162,12 +162,12 @@ t.test('a PVC with an unsupported request gets an Event with the reason, and no 
 t.test('a disk whose real attachment differs from its VolumeAttachment is reattached', async (t) => {
   const { cluster, disks, createClaim, attach } = await startWithDriver(t);
   const id = await createClaim('data');
-  disks.holders.set(id, 'node-7');
+  disks.attachedNodes.set(id, 'node-7');
   await attach(id);
-  t.equal(disks.holders.get(id), 'node-1');
-  disks.holders.clear();
+  t.equal(disks.attachedNodes.get(id), 'node-1');
+  disks.attachedNodes.clear();
   await cluster.advance(16_000);
-  t.equal(disks.holders.get(id), 'node-1');
+  t.equal(disks.attachedNodes.get(id), 'node-1');
   await cluster.addNode('node-2');
   const secondAttachment = await cluster.get<VolumeAttachment>(volumeAttachmentKind, await attach(id, 'node-2'));
   t.match(secondAttachment.status, {

@@ -34,7 +34,7 @@ interface Discovery {
 const isAggregated = (apiService: APIService | undefined) => apiService?.spec?.service !== undefined;
 
 /** Runs discovery against the aggregated APIs (APIServices that are backed by a Service). */
-export async function discoverAggregated(context: ControllerContext, callContext: CallContext): Promise<Discovery> {
+export async function discoverAggregatedKinds(context: ControllerContext, callContext: CallContext): Promise<Discovery> {
   const apiServices = context.informer<APIService>(apiServiceKind).list().filter(isAggregated);
   apiServices.sort((a, b) => (a.spec?.versionPriority ?? 0) - (b.spec?.versionPriority ?? 0));
   const kindsByResource = new Map<string, KindInfo>();
@@ -103,17 +103,17 @@ const isCollectable = ({ verbs }: KindInfo) =>
 /** Keeps the kinds of the available aggregated APIs up to date. */
 class AggregatedKinds {
   kinds: readonly KindInfo[] = [];
-  readonly #followers: KindHandlers[] = [];
+  readonly #subscribers: KindHandlers[] = [];
 
   constructor(context: ControllerContext, apiServices: Informer<APIService>) {
     const queue = new WorkQueue(context.world);
-    apiServices.handle({
+    apiServices.addHandlers({
       changed: (apiService, old) => (isAggregated(apiService) || isAggregated(old)) && queue.add('all'),
       deleted: (apiService) => isAggregated(apiService) && queue.add('all'),
     });
     context.stopping.addEventListener('abort', () => queue.stop(), { once: true });
     const refresh = async (_key: string, callContext: CallContext) => {
-      const { kinds } = await discoverAggregated(context, callContext);
+      const { kinds } = await discoverAggregatedKinds(context, callContext);
       if (!context.stopping.aborted) this.#replace(kinds);
       return apiServices.list().some(isAggregated) ? { requeueAfterMs: rediscoverMs } : undefined;
     };
@@ -121,17 +121,17 @@ class AggregatedKinds {
   }
 
   /** Reports the kinds that can be listed, watched and deleted. Call it while the controller starts. */
-  follow(handlers: KindHandlers): void {
-    this.#followers.push(handlers);
+  subscribe(handlers: KindHandlers): void {
+    this.#subscribers.push(handlers);
   }
 
   #replace(discoveredKinds: readonly KindInfo[]): void {
     const previousKinds = this.kinds;
     // Reuse the KindInfo object of an unchanged kind, because shared informers are keyed by that object.
     this.kinds = discoveredKinds.map((kind) => previousKinds.find((previousKind) => deepEqual(previousKind, kind)) ?? kind);
-    for (const follower of this.#followers) {
-      for (const kind of previousKinds.filter(isCollectable)) if (!this.kinds.includes(kind)) follower.went(kind);
-      for (const kind of this.kinds.filter(isCollectable)) if (!previousKinds.includes(kind)) follower.added(kind);
+    for (const subscriber of this.#subscribers) {
+      for (const kind of previousKinds.filter(isCollectable)) if (!this.kinds.includes(kind)) subscriber.went(kind);
+      for (const kind of this.kinds.filter(isCollectable)) if (!previousKinds.includes(kind)) subscriber.added(kind);
     }
   }
 }

@@ -6,12 +6,12 @@ const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', '
 
 /** Returns a CRD's kind in a served version, or undefined if there is none. */
 export function kindOfCrd({ spec, status }: CustomResourceDefinition): KindInfo | undefined {
-  const established = (status?.conditions ?? []).some(
+  const isEstablished = (status?.conditions ?? []).some(
     (condition) => condition.type === 'Established' && condition.status === 'True',
   );
   const versions = (spec?.versions ?? []).filter(({ served }) => served);
   const version = versions.find(({ storage }) => storage) ?? versions[0];
-  if (spec === undefined || !established || version === undefined) return undefined;
+  if (spec === undefined || !isEstablished || version === undefined) return undefined;
   const { kind, plural, singular, listKind } = status?.acceptedNames ?? spec.names;
   return {
     group: spec.group,
@@ -58,8 +58,8 @@ export function findCustomKind(
  * Reports custom and aggregated kinds that appear and disappear. If the served version of a CRD changes, its
  * kind disappears and appears again.
  */
-export function followCustomKinds(context: ControllerContext, handlers: KindHandlers): void {
-  getAggregatedKinds(context).follow(handlers);
+export function watchCustomKinds(context: ControllerContext, handlers: KindHandlers): void {
+  getAggregatedKinds(context).subscribe(handlers);
   const kindsByCrdName = new Map<string, KindInfo>();
   const removeKind = (name: string) => {
     const kind = kindsByCrdName.get(name);
@@ -67,7 +67,7 @@ export function followCustomKinds(context: ControllerContext, handlers: KindHand
     kindsByCrdName.delete(name);
     handlers.went(kind);
   };
-  context.informer<CustomResourceDefinition>(crdKind).handle({
+  context.informer<CustomResourceDefinition>(crdKind).addHandlers({
     changed: (definition) => {
       const { name } = definition.metadata;
       const kind = kindOfCrd(definition);

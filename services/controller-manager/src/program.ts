@@ -34,7 +34,7 @@ export async function startProgram(
   const events = new EventRecorder({ world, log, client, component: leaseName });
   const options = { nodeMonitorGraceMs, localVolumeDir, caPem: tls.caPem };
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
-  const hosted = await hostProgram({
+  const externalProcess = await hostProgram({
     world,
     telemetry,
     transport,
@@ -47,10 +47,10 @@ export async function startProgram(
     lead: (signal) => runControllers(companionControllers, { world, log, tracer, client, events, options }, signal),
   });
   return {
-    ...hosted,
+    ...externalProcess,
     address: server.address,
     stop: async () => {
-      await hosted.stop();
+      await externalProcess.stop();
       events.stop();
       await server.close();
       await transport.close();

@@ -89,9 +89,9 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
     await createPod('b', 'node-2');
   };
   /** Returns the names of the nodes that have a VolumeAttachment. */
-  const holders = async () => (await listAttachments()).map(({ spec }) => spec.nodeName).sort();
+  const attachedNodes = async () => (await listAttachments()).map(({ spec }) => spec.nodeName).sort();
   const reported = async () => (await cluster.get<Node>(nodeKind, 'node-1')).status?.volumesAttached;
-  return { cluster, listAttachments, createPod, setAttachmentStatus, createCompetingPods, holders, reported };
+  return { cluster, listAttachments, createPod, setAttachmentStatus, createCompetingPods, attachedNodes, reported };
 }
 
 t.test(
@@ -121,9 +121,9 @@ t.test(
 );
 
 t.test('a volume that a healthy node uses is never detached', async (t) => {
-  const { cluster, createPod, createCompetingPods, holders } = await startCluster(t);
+  const { cluster, createPod, createCompetingPods, attachedNodes } = await startCluster(t);
   await createCompetingPods();
-  t.strictSame(await holders(), ['node-1']);
+  t.strictSame(await attachedNodes(), ['node-1']);
   await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
   await cluster.advance(5_000);
   const name = attachmentName({ driver: 'disk.example', volumeHandle: 'x' }, 'node-1');
@@ -132,7 +132,7 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
     'the volume is not detached even after an hour',
   );
   await createPod('late', 'node-2');
-  t.strictSame(await holders(), ['node-1']);
+  t.strictSame(await attachedNodes(), ['node-1']);
   t.strictSame(
     [...new Set(await cluster.events('FailedAttachVolume'))],
     [
@@ -141,37 +141,37 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
     ],
   );
   await cluster.patch(nodeKind, 'node-1', { status: { volumesInUse: null } }, 'status');
-  t.strictSame(await holders(), ['node-2']);
+  t.strictSame(await attachedNodes(), ['node-2']);
 });
 
 t.test("a terminating pod's volume stays on a lost node until the out-of-service taint", async (t) => {
-  const { cluster, createCompetingPods, holders, reported } = await startCluster(t);
+  const { cluster, createCompetingPods, attachedNodes, reported } = await startCluster(t);
   await createCompetingPods();
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');
   await cluster.delete(podKind, 'a');
   await cluster.advance(5_000);
-  t.strictSame(await holders(), ['node-1']);
+  t.strictSame(await attachedNodes(), ['node-1']);
   await cluster.patch(nodeKind, 'node-1', outOfService);
-  t.strictSame([await holders(), await reported()], [['node-2'], undefined]);
+  t.strictSame([await attachedNodes(), await reported()], [['node-2'], undefined]);
 });
 
 t.test('a volume is force-detached from a lost node six minutes after its pod is deleted', async (t) => {
-  const { cluster, createCompetingPods, holders } = await startCluster(t);
+  const { cluster, createCompetingPods, attachedNodes } = await startCluster(t);
   await createCompetingPods();
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');
   await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
   await cluster.advance(355_000);
-  t.strictSame(await holders(), ['node-1']);
+  t.strictSame(await attachedNodes(), ['node-1']);
   await cluster.advance(5_000);
-  t.strictSame(await holders(), ['node-2']);
+  t.strictSame(await attachedNodes(), ['node-2']);
 });
 
 t.test('the attachments of a deleted node are released', async (t) => {
-  const { cluster, createCompetingPods, holders } = await startCluster(t);
+  const { cluster, createCompetingPods, attachedNodes } = await startCluster(t);
   await createCompetingPods();
   await cluster.delete(nodeKind, 'node-1');
   await cluster.advance(6_000);
-  t.strictSame(await holders(), ['node-2']);
+  t.strictSame(await attachedNodes(), ['node-2']);
 });
 
 t.test('if two nodes need a volume, ReadWriteOnce attaches once and ReadWriteMany twice', async (t) => {
@@ -179,7 +179,7 @@ t.test('if two nodes need a volume, ReadWriteOnce attaches once and ReadWriteMan
     ['ReadWriteOnce', 1],
     ['ReadWriteMany', 2],
   ] as const) {
-    const { cluster, createPod, holders } = await startCluster(t, [mode]);
+    const { cluster, createPod, attachedNodes } = await startCluster(t, [mode]);
     const spec = { attachRequired: false };
     const driver = {
       apiVersion: 'storage.k8s.io/v1',
@@ -190,9 +190,9 @@ t.test('if two nodes need a volume, ReadWriteOnce attaches once and ReadWriteMan
     await cluster.create(csiDriverKind, driver);
     await createPod('a', 'node-1');
     await createPod('b', 'node-2');
-    t.strictSame(await holders(), [], 'this driver needs no attachments');
+    t.strictSame(await attachedNodes(), [], 'this driver needs no attachments');
     await cluster.delete(csiDriverKind, 'disk.example');
-    t.equal((await holders()).length, count, mode);
+    t.equal((await attachedNodes()).length, count, mode);
   }
 });
 

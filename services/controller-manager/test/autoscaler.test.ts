@@ -119,29 +119,29 @@ t.test('each container needs a request for the measured resource, including side
 
 t.test('scaling is limited by stabilization windows, policies and maxReplicas', async (t) => {
   const plain = { maxReplicas: 20, minReplicas: 1, scaleTargetRef: { kind: 'Deployment', name: 'd' } };
-  t.equal(decideReplicas(plain, newHistory(), { currentReplicas: 1, desired: 18, nowMs: 0 }).replicas, 4);
+  t.equal(decideReplicas(plain, newHistory(), { currentReplicas: 1, desiredReplicas: 18, nowMs: 0 }).replicas, 4);
   const spec = { ...plain, behavior: {} };
   const atSecond = (seconds: number) => startMs + seconds * 1000;
   const history = newHistory();
   t.match(
-    decideReplicas(spec, history, { currentReplicas: 2, desired: 18, nowMs: atSecond(0) }),
+    decideReplicas(spec, history, { currentReplicas: 2, desiredReplicas: 18, nowMs: atSecond(0) }),
     { replicas: 6, limited: ['ScaleUpLimit'] },
     'at most four more pods, or twice as many, in 15 s',
   );
   recordScaleEvent(history, 2, 6, atSecond(0));
   t.match(
-    decideReplicas(spec, history, { currentReplicas: 6, desired: 18, nowMs: atSecond(5) }),
+    decideReplicas(spec, history, { currentReplicas: 6, desiredReplicas: 18, nowMs: atSecond(5) }),
     { replicas: 6 },
     'the limit of this period is reached',
   );
-  t.match(decideReplicas(spec, history, { currentReplicas: 6, desired: 18, nowMs: atSecond(16) }), { replicas: 12 });
+  t.match(decideReplicas(spec, history, { currentReplicas: 6, desiredReplicas: 18, nowMs: atSecond(16) }), { replicas: 12 });
   t.match(
-    decideReplicas(spec, history, { currentReplicas: 12, desired: 3, nowMs: atSecond(60) }),
+    decideReplicas(spec, history, { currentReplicas: 12, desiredReplicas: 3, nowMs: atSecond(60) }),
     { replicas: 12, stabilized: ['ScaleDownStabilized'] },
     'the highest recommendation of the last five minutes applies',
   );
-  t.match(decideReplicas(spec, history, { currentReplicas: 12, desired: 3, nowMs: atSecond(400) }), { replicas: 3 });
-  t.match(decideReplicas(spec, newHistory(), { currentReplicas: 19, desired: 50, nowMs: atSecond(0) }), {
+  t.match(decideReplicas(spec, history, { currentReplicas: 12, desiredReplicas: 3, nowMs: atSecond(400) }), { replicas: 3 });
+  t.match(decideReplicas(spec, newHistory(), { currentReplicas: 19, desiredReplicas: 50, nowMs: atSecond(0) }), {
     replicas: 20,
     limited: ['TooManyReplicas'],
   });
@@ -151,7 +151,7 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
       scaleDown: { stabilizationWindowSeconds: 0, policies: [{ type: 'Pods', value: 1, periodSeconds: 60 }] },
     },
   };
-  t.match(decideReplicas(slow, newHistory(), { currentReplicas: 5, desired: 1, nowMs: atSecond(0) }), {
+  t.match(decideReplicas(slow, newHistory(), { currentReplicas: 5, desiredReplicas: 1, nowMs: atSecond(0) }), {
     replicas: 4,
     limited: ['ScaleDownLimit'],
   });
@@ -159,10 +159,10 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
     ...spec,
     behavior: { scaleDown: { stabilizationWindowSeconds: 0, selectPolicy: 'Disabled' } },
   };
-  t.match(decideReplicas(never, newHistory(), { currentReplicas: 5, desired: 1, nowMs: atSecond(0) }), { replicas: 5 });
+  t.match(decideReplicas(never, newHistory(), { currentReplicas: 5, desiredReplicas: 1, nowMs: atSecond(0) }), { replicas: 5 });
 });
 
-const deployment = (): Deployment => ({
+const makeDeployment = (): Deployment => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'web', namespace: 'default' },
@@ -209,7 +209,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
     mockResponse,
   });
   const lab = cluster;
-  await lab.create(deploymentKind, deployment());
+  await lab.create(deploymentKind, makeDeployment());
   await lab.advance(60_000);
   await lab.create(autoscalerKind, makeAutoscaler());
   const replicas = async () => (await lab.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
@@ -263,7 +263,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
     mockResponse,
   });
   const lab = cluster;
-  await lab.create(deploymentKind, deployment());
+  await lab.create(deploymentKind, makeDeployment());
   await lab.advance(60_000);
   const averageTarget = (averageValue: string) => ({ type: 'AverageValue', averageValue });
   const metrics: MetricSpec[] = [
@@ -309,7 +309,7 @@ t.test('without a metrics API the autoscaler sets ScalingActive to False and doe
     controllers: ['deployment', 'replicaset', 'horizontalpodautoscaling'],
     podBehavior: () => ({ readyAfterMs: 500 }),
   });
-  await cluster.create(deploymentKind, deployment());
+  await cluster.create(deploymentKind, makeDeployment());
   await cluster.create(autoscalerKind, makeAutoscaler());
   await cluster.advance(40_000);
   t.equal((await cluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas, 2);
@@ -337,7 +337,7 @@ t.test('the HPA scales up from zero only if the HPA itself scaled the workload t
       return undefined;
     },
   });
-  await lab.create(deploymentKind, deployment());
+  await lab.create(deploymentKind, makeDeployment());
   const target = { type: 'AverageValue', averageValue: '5' };
   const metrics = [{ type: 'External', external: { metric: { name: 'queue' }, target } }];
   const behavior = { scaleDown: { stabilizationWindowSeconds: 0 } };

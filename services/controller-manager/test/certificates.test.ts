@@ -4,7 +4,7 @@ import type { CertificateSigningRequest } from '@kubelab/api';
 import { createAuthority } from '@kubelab/pki';
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import t from 'tap';
-import { expiresAtMs, rejectionReason } from '../src/controllers/auth/certificates.js';
+import { csrExpiryMsOf, rejectionReason } from '../src/controllers/auth/certificates.js';
 import { certificateRequestKind } from '../src/kinds.js';
 import { TestCluster } from './harness.js';
 
@@ -29,7 +29,7 @@ const makeCsr = (name: string, pem: string, signer: string): CertificateSigningR
     expirationSeconds: 3_600,
   },
 });
-const get = (cluster: TestCluster, name: string) =>
+const findRequest = (cluster: TestCluster, name: string) =>
   cluster.find<CertificateSigningRequest>(certificateRequestKind, name);
 
 t.test(
@@ -50,7 +50,7 @@ t.test(
     );
     await cluster.waitUntil(
       'signed',
-      async () => (await get(cluster, 'node'))?.status?.certificate !== undefined,
+      async () => (await findRequest(cluster, 'node'))?.status?.certificate !== undefined,
     );
     const { status, metadata } = await cluster.get<CertificateSigningRequest>(certificateRequestKind, 'node');
     t.match(status?.conditions, [
@@ -76,23 +76,23 @@ t.test(
     );
     await cluster.advance(5_000);
     t.equal(
-      (await get(cluster, 'person'))?.status?.conditions,
+      (await findRequest(cluster, 'person'))?.status?.conditions,
       undefined,
       "a user's request needs manual approval",
     );
     await cluster.advance(3_660_000);
-    t.equal(await get(cluster, 'node'), undefined);
-    const person = await get(cluster, 'person');
+    t.equal(await findRequest(cluster, 'node'), undefined);
+    const person = await findRequest(cluster, 'person');
     const requestedMs = Date.parse(person?.metadata.creationTimestamp ?? '');
     t.equal(
-      person === undefined ? 0 : expiresAtMs(person),
+      person === undefined ? 0 : csrExpiryMsOf(person),
       requestedMs + 24 * 3_600_000,
       'a pending request expires after a day',
     );
     const conditions = [{ type: 'Checked', status: 'True', lastTransitionTime: '2020-01-01T00:00:00Z' }];
     const csrWithOtherCondition = { ...makeCsr('person', '', 'kube-apiserver-client'), ...person, status: { conditions } };
     t.equal(
-      expiresAtMs(csrWithOtherCondition),
+      csrExpiryMsOf(csrWithOtherCondition),
       requestedMs + 24 * 3_600_000,
       'an unrelated condition does not change the expiry',
     );

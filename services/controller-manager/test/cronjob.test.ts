@@ -106,9 +106,9 @@ t.test('Forbid skips a run while another is active, Replace stops it, Allow star
     t.equal((await jobs(cluster)).length, count, concurrencyPolicy);
     const { status } = await cluster.get<CronJob>(cronJobKind, 'tick');
     t.equal(status?.active?.length, count);
-    const forbidden = await cluster.events('JobAlreadyActive');
+    const skipEvents = await cluster.events('JobAlreadyActive');
     if (concurrencyPolicy === 'Forbid')
-      t.match(forbidden[0], /prior execution is running and concurrency policy is Forbid/);
+      t.match(skipEvents[0], /prior execution is running and concurrency policy is Forbid/);
     if (concurrencyPolicy === 'Replace') t.strictSame(await jobs(cluster), [nameAt(cluster, 0)]);
   }
 });

@@ -48,10 +48,10 @@ t.test(
       podBehavior: () => ({ readyAfterMs: 100 }),
     });
     await cluster.create(crdKind, crd);
-    const find = async () =>
+    const findRolloutKind = async () =>
       kindOfCrd(await cluster.get<CustomResourceDefinition>(crdKind, crd.metadata.name));
-    await cluster.waitUntil('the kind is served', async () => (await find()) !== undefined);
-    const kind = await find();
+    await cluster.waitUntil('the kind is served', async () => (await findRolloutKind()) !== undefined);
+    const kind = await findRolloutKind();
     if (kind === undefined) throw new Error('the kind is no longer served');
     const apiVersion = 'example.com/v1';
     const rollout = await cluster.create<KubeObject>(kind, {

@@ -7,7 +7,7 @@ import { daemonSetController } from '../src/controllers/workloads/daemonset.js';
 import { pinToNode } from '../src/controllers/workloads/daemonset-plan.js';
 import {
   atSecond,
-  deleting,
+  deletionMetadata,
   baseObject,
   type Metadata,
   ofRevision,
@@ -21,7 +21,7 @@ import {
 const daemonSet = { ...baseObject('DaemonSet', 'web'), spec: workload };
 const surge = { maxSurge: 1, maxUnavailable: 0 };
 /** Builds a pod from a name of the form NODE-REVISION: `a-old` runs on node a and has the old revision. */
-function daemonPod(name: string, state = 'Ready', metadata: Metadata = {}): Pod {
+function makeDaemonPod(name: string, state = 'Ready', metadata: Metadata = {}): Pod {
   const [node, revision = ''] = name.split('-');
   return podInState(state, name, { ...ownedBy(daemonSet), ...ofRevision(revision), ...metadata }, node);
 }
@@ -42,64 +42,64 @@ function sceneOf(spec: object, ...pods: Pod[]): Scene {
 }
 
 const [oldPodOnA, oldPodOnB, newPodOnA, newPodOnB] = [
-  daemonPod('a-old'),
-  daemonPod('b-old'),
-  daemonPod('a-new'),
-  daemonPod('b-new'),
+  makeDaemonPod('a-old'),
+  makeDaemonPod('b-old'),
+  makeDaemonPod('a-new'),
+  makeDaemonPod('b-new'),
 ];
 /** `writes` lists the names of the deleted pods, and "create" for each created pod. */
 const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
   [
     'an unavailable old pod goes first and uses up the limit',
     {},
-    [oldPodOnA, daemonPod('b-old', 'Running')],
+    [oldPodOnA, makeDaemonPod('b-old', 'Running')],
     'b-old',
   ],
   ['a percentage of unavailable pods is rounded up', { maxUnavailable: '60%' }, [oldPodOnA, oldPodOnB], 'a-old b-old'],
-  ['a terminating pod occupies its node', {}, [daemonPod('a-new', 'Ready', deleting), oldPodOnB], ''],
+  ['a terminating pod occupies its node', {}, [makeDaemonPod('a-new', 'Ready', deletionMetadata), oldPodOnB], ''],
   [
     'a terminating pod that has ended frees its node',
     {},
-    [daemonPod('a-new', 'Failed', deleting), oldPodOnB],
+    [makeDaemonPod('a-new', 'Failed', deletionMetadata), oldPodOnB],
     'create',
   ],
   [
     'a surge does not wait for a terminating pod',
     surge,
-    [daemonPod('a-new', 'Ready', deleting), newPodOnB],
+    [makeDaemonPod('a-new', 'Ready', deletionMetadata), newPodOnB],
     'create',
   ],
   ['a surge starts on one node', surge, [oldPodOnA, oldPodOnB], 'create'],
-  ['a surge waits for its new pod', surge, [oldPodOnA, daemonPod('a-new', 'Running'), oldPodOnB], ''],
+  ['a surge waits for its new pod', surge, [oldPodOnA, makeDaemonPod('a-new', 'Running'), oldPodOnB], ''],
   [
     'an unready old pod is replaced beyond the surge',
     surge,
-    [oldPodOnA, daemonPod('b-old', 'Running')],
+    [oldPodOnA, makeDaemonPod('b-old', 'Running')],
     'create create',
   ],
   [
     'an unready old pod does not wait for its successor',
     surge,
-    [daemonPod('a-old', 'Running'), daemonPod('a-new', 'Running'), newPodOnB],
+    [makeDaemonPod('a-old', 'Running'), makeDaemonPod('a-new', 'Running'), newPodOnB],
     'a-old',
   ],
-  ['an old pod on a tainted node gets no successor', surge, [newPodOnA, newPodOnB, daemonPod('t-old')], 't-old'],
+  ['an old pod on a tainted node gets no successor', surge, [newPodOnA, newPodOnB, makeDaemonPod('t-old')], 't-old'],
   [
     'the old pod on a tainted node stays while another node has no ready pod',
     surge,
-    [newPodOnA, daemonPod('b-new', 'Running'), daemonPod('t-old')],
+    [newPodOnA, makeDaemonPod('b-new', 'Running'), makeDaemonPod('t-old')],
     '',
   ],
   [
     'of two pods the older stays, whatever its revision',
     {},
-    [daemonPod('a-old', 'Ready', { creationTimestamp: atSecond(0) }), newPodOnA, newPodOnB],
+    [makeDaemonPod('a-old', 'Ready', { creationTimestamp: atSecond(0) }), newPodOnA, newPodOnB],
     'a-old',
   ],
   [
     'of the pods of a missing node only the unbound one is deleted',
     {},
-    [newPodOnA, newPodOnB, daemonPod('x-new'), pinToNode(daemonPod('-new', 'Pending'), 'x')],
+    [newPodOnA, newPodOnB, makeDaemonPod('x-new'), pinToNode(makeDaemonPod('-new', 'Pending'), 'x')],
     '-new',
   ],
 ];
@@ -110,7 +110,7 @@ for (const [title, rollingUpdate, pods, expected] of cases)
   });
 
 t.test('the status counts nodes, and revisions that pods still use are not pruned', async (t) => {
-  const scene = sceneOf({ revisionHistoryLimit: 2 }, oldPodOnA, daemonPod('b-new', 'Running'), daemonPod('t-new'));
+  const scene = sceneOf({ revisionHistoryLimit: 2 }, oldPodOnA, makeDaemonPod('b-new', 'Running'), makeDaemonPod('t-new'));
   t.strictSame(await scene.run(), ['DELETE controllerrevisions/unused']);
   t.strictSame(scene.status, {
     desiredNumberScheduled: 2,
@@ -127,22 +127,22 @@ t.test('the status counts nodes, and revisions that pods still use are not prune
 });
 
 t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the backoff', async (t) => {
-  const failedPod = daemonPod('a-new', 'Failed');
+  const failedPod = makeDaemonPod('a-new', 'Failed');
   const scene = sceneOf({}, failedPod, newPodOnB);
-  const deletion = ['DELETE pods/a-new'];
+  const expectedDeletion = ['DELETE pods/a-new'];
   const failAgain = async (pod = failedPod) => {
     await scene.remove(failedPod).run();
     scene.put(pod);
   };
-  t.strictSame(await scene.run(), deletion);
+  t.strictSame(await scene.run(), expectedDeletion);
   for (const waitMs of [1_000, 2_000, 4_000]) {
     await failAgain();
-    t.strictSame([await scene.run(waitMs - 100), await scene.run(110)], [[], deletion]);
+    t.strictSame([await scene.run(waitMs - 100), await scene.run(110)], [[], expectedDeletion]);
   }
-  await failAgain(daemonPod('a-new', 'Succeeded'));
-  t.strictSame(await scene.run(), deletion);
+  await failAgain(makeDaemonPod('a-new', 'Succeeded'));
+  t.strictSame(await scene.run(), expectedDeletion);
   await failAgain();
-  t.strictSame(await scene.put({ ...daemonSet, ...baseObject('DaemonSet', 'web', { generation: 2 }) }).run(), deletion);
+  t.strictSame(await scene.put({ ...daemonSet, ...baseObject('DaemonSet', 'web', { generation: 2 }) }).run(), expectedDeletion);
   t.match(scene.events, [
     /^FailedDaemonPod/,
     /^SuccessfulDelete/,
@@ -152,10 +152,10 @@ t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the 
 });
 
 t.test('default DaemonSet tolerations override only matching template tolerations', async (t) => {
-  const forever = { key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute' };
+  const notReadyToleration = { key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute' };
   const unrelatedTolerations = [
-    { ...forever, key: 'k' },
-    { ...forever, effect: 'NoSchedule' },
+    { ...notReadyToleration, key: 'k' },
+    { ...notReadyToleration, effect: 'NoSchedule' },
     { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' },
   ];
   for (const [hostNetwork, expectedCount] of [
@@ -165,10 +165,10 @@ t.test('default DaemonSet tolerations override only matching template toleration
     const spec = {
       containers: [],
       hostNetwork,
-      tolerations: [{ tolerationSeconds: 5, ...forever }, ...unrelatedTolerations],
+      tolerations: [{ tolerationSeconds: 5, ...notReadyToleration }, ...unrelatedTolerations],
     };
     const tolerations = pinToNode({ ...newPodOnA, spec }, 'a').spec?.tolerations ?? [];
-    t.strictSame([tolerations.slice(0, 4), tolerations.length], [[forever, ...unrelatedTolerations], expectedCount]);
+    t.strictSame([tolerations.slice(0, 4), tolerations.length], [[notReadyToleration, ...unrelatedTolerations], expectedCount]);
   }
 });
 
@@ -177,12 +177,12 @@ t.test('a node with two pods is counted by its older pod, and the name breaks a 
     [-99, 2],
     [-100, 1],
   ] as const) {
-    const fresh = daemonPod('a-new', 'Running', { creationTimestamp: atSecond(createdAtSecond) });
+    const surgePod = makeDaemonPod('a-new', 'Running', { creationTimestamp: atSecond(createdAtSecond) });
     const scene = sceneOf(
       { updateStrategy: { rollingUpdate: surge } },
-      daemonPod('a-old'),
-      fresh,
-      daemonPod('b-old'),
+      makeDaemonPod('a-old'),
+      surgePod,
+      makeDaemonPod('b-old'),
     );
     await scene.run();
     t.match(scene.status, { numberReady, numberUnavailable: 2 - numberReady });

@@ -4,7 +4,7 @@ import { controllerRevisionKind, daemonSetKind } from '../src/kinds.js';
 import { type PodBehavior, TestCluster, template } from './harness.js';
 
 const labels = { app: 'agent' };
-const daemonSet = (overrides: object = {}, spec: Record<string, unknown> = {}): DaemonSet => ({
+const makeDaemonSet = (overrides: object = {}, spec: Record<string, unknown> = {}): DaemonSet => ({
   apiVersion: 'apps/v1',
   kind: 'DaemonSet',
   metadata: { name: 'agent', namespace: 'default' },
@@ -25,7 +25,7 @@ const podNodes = async (cluster: TestCluster) =>
 
 t.test('a DaemonSet has one pod per node, with affinity and tolerations for node problems', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(daemonSetKind, daemonSet());
+  await cluster.create(daemonSetKind, makeDaemonSet());
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   t.strictSame(await podNodes(cluster), nodes);
   t.match(await status(cluster), {
@@ -60,7 +60,7 @@ t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule d
   const taint = (effect: string) => ({ spec: { taints: [{ key: 'dedicated', value: 'gpu', effect }] } });
   await cluster.patch(nodeKind, 'node-1', taint('NoSchedule'));
   await cluster.patch(nodeKind, 'node-2', { spec: { unschedulable: true } });
-  await cluster.create(daemonSetKind, daemonSet());
+  await cluster.create(daemonSetKind, makeDaemonSet());
   await cluster.waitUntil('2 ready', async () => (await status(cluster))?.numberReady === 2);
   t.strictSame(await podNodes(cluster), ['node-2', 'node-3'], 'a cordoned node has its daemon');
   await cluster.patch(nodeKind, 'node-2', taint('NoSchedule'));
@@ -78,7 +78,7 @@ t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule d
 
 t.test('during a rolling update, never more than maxUnavailable pods are missing', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(daemonSetKind, daemonSet());
+  await cluster.create(daemonSetKind, makeDaemonSet());
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('node:2'));
   let least = 3;
@@ -96,7 +96,7 @@ t.test('during a rolling update, never more than maxUnavailable pods are missing
 t.test('with maxSurge, the old daemon pod is deleted only when the new pod is ready', async (t) => {
   const cluster = await startCluster(t);
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
-  await cluster.create(daemonSetKind, daemonSet({ updateStrategy }));
+  await cluster.create(daemonSetKind, makeDaemonSet({ updateStrategy }));
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('node:2'));
   let least = 3;
@@ -114,7 +114,7 @@ t.test('with maxSurge, the old daemon pod is deleted only when the new pod is re
 
 t.test('OnDelete replaces no pods; a rolling update to a broken image stops at maxUnavailable', async (t) => {
   const cluster = await startCluster(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
-  await cluster.create(daemonSetKind, daemonSet({ updateStrategy: { type: 'OnDelete' } }));
+  await cluster.create(daemonSetKind, makeDaemonSet({ updateStrategy: { type: 'OnDelete' } }));
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
   await cluster.advance(10_000);
@@ -127,7 +127,7 @@ t.test('OnDelete replaces no pods; a rolling update to a broken image stops at m
 
 t.test('a daemon pod that terminated is replaced, with growing delays', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100, exitAfterMs: 200, exitCode: 1 }));
-  await cluster.create(daemonSetKind, daemonSet());
+  await cluster.create(daemonSetKind, makeDaemonSet());
   await cluster.advance(60_000);
   const createdCount = new Set(cluster.podHistory.map((pod) => pod.metadata.uid)).size;
   t.ok(createdCount >= 9 && createdCount <= 24, `${createdCount} pods in a minute on three nodes`);
@@ -139,7 +139,7 @@ t.test('a daemon pod that terminated is replaced, with growing delays', async (t
 
 t.test('if a node has two daemon pods, the newer pod is deleted', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(daemonSetKind, daemonSet());
+  await cluster.create(daemonSetKind, makeDaemonSet());
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.advance(2_000);
   const spec = { containers: [{ name: 'main', image: 'node:1' }], nodeName: 'node-1' };
@@ -159,7 +159,7 @@ t.test('if a node has two daemon pods, the newer pod is deleted', async (t) => {
 t.test('during a surge, a node counts as updated only after its old pod is gone', async (t) => {
   const cluster = await startCluster(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 10 }));
   const updateStrategy = { rollingUpdate: { maxSurge: 2, maxUnavailable: 0 } };
-  await cluster.create(daemonSetKind, daemonSet({ updateStrategy }));
+  await cluster.create(daemonSetKind, makeDaemonSet({ updateStrategy }));
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
   await cluster.advance(5_000);
@@ -171,7 +171,7 @@ t.test('a revision and a pod stored by an earlier kubelab release trigger no rol
   const env = [{ name: 'CPU', valueFrom: { resourceFieldRef: { resource: 'limits.cpu' } } }];
   const containers = [{ name: 'main', image: 'node:1', env }];
   const beforeControllers = async (cluster: TestCluster) => {
-    const { spec } = await cluster.create(daemonSetKind, daemonSet({}, { containers }));
+    const { spec } = await cluster.create(daemonSetKind, makeDaemonSet({}, { containers }));
     const stored = JSON.stringify(spec?.template, (key, value) => (key === 'divisor' ? undefined : value));
     const metadata = {
       name: 'agent-old',

@@ -3,7 +3,7 @@ import t from 'tap';
 import { type PodBehavior, TestCluster, template } from './harness.js';
 
 const labels = { app: 'web' };
-const deployment = (replicas: number, overrides: object = {}): Deployment => ({
+const makeDeployment = (replicas: number, overrides: object = {}): Deployment => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'web', namespace: 'default' },
@@ -23,13 +23,13 @@ const startCluster = (
     nodes: ['node-1', 'node-2'],
     podBehavior,
   });
-const get = (cluster: TestCluster) => cluster.get<Deployment>(deploymentKind, 'web');
-const status = async (cluster: TestCluster) => (await get(cluster)).status;
+const getDeployment = (cluster: TestCluster) => cluster.get<Deployment>(deploymentKind, 'web');
+const status = async (cluster: TestCluster) => (await getDeployment(cluster)).status;
 const progressing = async (cluster: TestCluster) =>
   (await status(cluster))?.conditions?.find((condition) => condition.type === 'Progressing');
 const listReplicaSets = (cluster: TestCluster) => cluster.list<ReplicaSet>(replicaSetKind);
 const isRolledOut = async (cluster: TestCluster) => {
-  const { metadata, spec, status: now } = await get(cluster);
+  const { metadata, spec, status: now } = await getDeployment(cluster);
   const desiredReplicas = spec?.replicas ?? 1;
   return (
     now?.observedGeneration === metadata.generation &&
@@ -42,7 +42,7 @@ const isRolledOut = async (cluster: TestCluster) => {
 t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress', async (t) => {
   const cluster = await startCluster(t);
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 1 } };
-  await cluster.create(deploymentKind, deployment(5, { strategy }));
+  await cluster.create(deploymentKind, makeDeployment(5, { strategy }));
   await cluster.waitUntil('5 available', () => isRolledOut(cluster));
   t.match(await progressing(cluster), {
     status: 'True',
@@ -63,7 +63,7 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
   t.ok(least >= 4 && most <= 6, `between ${least} available and ${most} pods`);
   t.ok((await cluster.listPods()).every((pod) => image(pod) === 'node:2'));
   t.match((await cluster.events('ScalingReplicaSet'))[0], /Scaled up replica set web-\w+ from 0 to 5/);
-  t.equal((await get(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], '2');
+  t.equal((await getDeployment(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], '2');
   t.strictSame(cluster.errors, []);
 });
 
@@ -76,7 +76,7 @@ t.test('the status of a new Deployment is written exactly once', async (t) => {
       return undefined;
     },
   });
-  await cluster.create(deploymentKind, deployment(1));
+  await cluster.create(deploymentKind, makeDeployment(1));
   await cluster.advance(10_000);
   t.strictSame(written, ['/apis/apps/v1/namespaces/default/deployments/web/status']);
   t.strictSame(cluster.errors, []);
@@ -91,7 +91,7 @@ t.test('the first ReplicaSet is created with all replicas, without a separate sc
       return undefined;
     },
   });
-  await cluster.create(deploymentKind, deployment(3));
+  await cluster.create(deploymentKind, makeDeployment(3));
   await cluster.advance(10_000);
   const [set] = await listReplicaSets(cluster);
   t.equal(set?.spec?.replicas, 3);
@@ -110,7 +110,7 @@ t.test('a late request of a former leader does not resize a set that its success
       return undefined;
     },
   });
-  await cluster.create(deploymentKind, deployment(3));
+  await cluster.create(deploymentKind, makeDeployment(3));
   for (const replicas of [5, 7]) {
     await cluster.advance(1_000);
     await cluster.patch(deploymentKind, 'web', { spec: { replicas } });
@@ -126,7 +126,7 @@ t.test('a late request of a former leader does not resize a set that its success
 
 t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recovers', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(deploymentKind, deployment(4, { progressDeadlineSeconds: 20 }));
+  await cluster.create(deploymentKind, makeDeployment(4, { progressDeadlineSeconds: 20 }));
   await cluster.waitUntil('4 available', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(10_000);
@@ -157,7 +157,7 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
     ['99999999999999999999', '1'],
   ] as const) {
     const cluster = await startCluster(t);
-    await cluster.create(deploymentKind, deployment(1));
+    await cluster.create(deploymentKind, makeDeployment(1));
     await cluster.waitUntil('available', () => isRolledOut(cluster));
     const [oldSet] = await listReplicaSets(cluster);
     await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
@@ -166,13 +166,13 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
     await cluster.patch(replicaSetKind, oldSet?.metadata.name ?? '', { metadata: { annotations } });
     await cluster.patch(deploymentKind, 'web', { spec: { paused: false } });
     await cluster.waitUntil('rolled', () => isRolledOut(cluster));
-    t.equal((await get(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], expectedRevision, oldRevision);
+    t.equal((await getDeployment(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], expectedRevision, oldRevision);
   }
 });
 
 t.test('Recreate never runs old and new pods at the same time', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 500, stopAfterMs: 3_000 }));
-  await cluster.create(deploymentKind, deployment(3, { strategy: { type: 'Recreate' } }));
+  await cluster.create(deploymentKind, makeDeployment(3, { strategy: { type: 'Recreate' } }));
   await cluster.waitUntil('3', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
   await cluster.advance(1_000);
@@ -181,18 +181,18 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
     annotations: { 'deployment.kubernetes.io/revision': text },
   });
   t.equal((await listReplicaSets(cluster)).length, 1, 'no new set while old pods terminate');
-  t.has((await get(cluster)).metadata, revision('1'));
+  t.has((await getDeployment(cluster)).metadata, revision('1'));
   await cluster.waitUntil('new', async () => {
     const images = new Set((await cluster.listPods()).map(image));
     t.ok(images.size <= 1, 'one version');
     return images.has('node:2') && isRolledOut(cluster);
   });
-  t.has((await get(cluster)).metadata, revision('2'));
+  t.has((await getDeployment(cluster)).metadata, revision('2'));
 });
 
 t.test('a paused rollout accepts changes and scaling; after resume it rolls out once', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(deploymentKind, deployment(2));
+  await cluster.create(deploymentKind, makeDeployment(2));
   await cluster.waitUntil('2', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
@@ -211,7 +211,7 @@ t.test('a paused rollout accepts changes and scaling; after resume it rolls out 
 
 t.test('revisionHistoryLimit is the number of old sets that are kept', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(deploymentKind, deployment(1, { revisionHistoryLimit: 1 }));
+  await cluster.create(deploymentKind, makeDeployment(1, { revisionHistoryLimit: 1 }));
   await cluster.waitUntil('1', () => isRolledOut(cluster));
   for (const name of ['node:2', 'node:3', 'node:4']) {
     await cluster.patch(deploymentKind, 'web', withImage(name));
@@ -223,7 +223,7 @@ t.test('revisionHistoryLimit is the number of old sets that are kept', async (t)
 
 t.test('old sets are kept during a rollout, because an undo may need them', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(deploymentKind, deployment(2, { revisionHistoryLimit: 0 }));
+  await cluster.create(deploymentKind, makeDeployment(2, { revisionHistoryLimit: 0 }));
   await cluster.waitUntil('2', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(5_000);
@@ -239,7 +239,7 @@ t.test('old sets are kept during a rollout, because an undo may need them', asyn
 t.test('scaling during a stuck rollout changes both sets in proportion', async (t) => {
   const cluster = await startCluster(t);
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 2, maxUnavailable: 2 } };
-  await cluster.create(deploymentKind, deployment(10, { strategy }));
+  await cluster.create(deploymentKind, makeDeployment(10, { strategy }));
   await cluster.waitUntil('10', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(20_000);
@@ -266,7 +266,7 @@ t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) =>
     },
   };
   await cluster.create(replicaSetKind, orphan);
-  await cluster.create(deploymentKind, deployment(2));
+  await cluster.create(deploymentKind, makeDeployment(2));
   await cluster.waitUntil('2', () => isRolledOut(cluster));
   const adoptedSet = await cluster.get<ReplicaSet>(replicaSetKind, 'web-manual');
   t.match(adoptedSet.metadata.ownerReferences, [{ kind: 'Deployment', name: 'web', controller: true }]);
@@ -275,7 +275,7 @@ t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) =>
 
 t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(deploymentKind, deployment(1));
+  await cluster.create(deploymentKind, makeDeployment(1));
   await cluster.waitUntil('1', () => isRolledOut(cluster));
   const [originalSet] = await listReplicaSets(cluster);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Foreground' });
@@ -287,14 +287,14 @@ t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
     metadata: { name: originalSet?.metadata.name ?? '', namespace: 'default' },
     spec: { replicas: 0, selector: { matchLabels: otherLabels }, template: template(otherLabels) },
   });
-  await cluster.create(deploymentKind, deployment(1));
+  await cluster.create(deploymentKind, makeDeployment(1));
   await cluster.waitUntil('1 again', () => isRolledOut(cluster));
   t.equal((await status(cluster))?.collisionCount, 1);
 });
 
 t.test('a changed minReadySeconds is copied to the existing ReplicaSet', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(deploymentKind, deployment(2));
+  await cluster.create(deploymentKind, makeDeployment(2));
   await cluster.waitUntil('2', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', { spec: { minReadySeconds: 10 } });
   await cluster.waitUntil(

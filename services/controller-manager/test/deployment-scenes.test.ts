@@ -10,7 +10,7 @@ import { scaleProportionally } from '../src/controllers/workloads/deployment-rol
 import { rolloutStatus, withPauseAndStart } from '../src/controllers/workloads/deployment-status.js';
 import {
   atSecond,
-  deleting,
+  deletionMetadata,
   baseObject,
   type Metadata,
   ownedBy,
@@ -26,7 +26,7 @@ const recreate = { strategy: { type: 'Recreate' } };
 const rolling = (maxSurge: number | string, maxUnavailable: number | string = 1) => ({
   strategy: { rollingUpdate: { maxSurge, maxUnavailable } },
 });
-const deployment = (
+const makeDeployment = (
   spec: object = {},
   status: Deployment['status'] = {},
   metadata: Metadata = {},
@@ -49,7 +49,7 @@ function setOf(
     ...baseObject('ReplicaSet', image, {
       annotations,
       creationTimestamp: atSecond(revision - 99),
-      ...ownedBy(deployment()),
+      ...ownedBy(makeDeployment()),
     }),
     spec: { ...workload, replicas, template: templateOf(image) },
     status: { replicas, availableReplicas: replicas, observedGeneration: 1 },
@@ -65,7 +65,7 @@ t.test('maxSurge is rounded up, maxUnavailable down, and they are not both zero'
     [recreate, [0, 0]],
   ] as const)
     t.strictSame(
-      [surgeOf, maxUnavailableOf].map((limit) => limit(deployment({ replicas: 10, ...spec }))),
+      [surgeOf, maxUnavailableOf].map((limit) => limit(makeDeployment({ replicas: 10, ...spec }))),
       expected,
     );
 });
@@ -83,7 +83,7 @@ t.test('scaling favours the larger ReplicaSet; in a tie, the newer grows, the ol
     [2, 2, { replicas: 5, ...recreate }, ''],
   ];
   const stepsOf = (spec: object, old: ReplicaSet, current: ReplicaSet) =>
-    scaleProportionally(deployment({ ...rolling(0), ...spec }), [old, current], current)
+    scaleProportionally(makeDeployment({ ...rolling(0), ...spec }), [old, current], current)
       .map(({ set, replicas }) => `${set.metadata.name}=${replicas}`)
       .join(' ');
   for (const [old, current, spec, expected] of cases) {
@@ -93,17 +93,17 @@ t.test('scaling favours the larger ReplicaSet; in a tie, the newer grows, the ol
       expected,
     );
   }
-  const [spec, old, full] = [
+  const [spec, old, saturatedSet] = [
     { replicas: 3, ...rolling(2) },
     setOf('old', 1, 2),
     setOf('new', 2, 3, { 'desired-replicas': 3 }),
   ];
   t.equal(
-    stepsOf(spec, old, full),
+    stepsOf(spec, old, saturatedSet),
     'old=0',
     'the old ReplicaSet is scaled to zero once the new one is fully available',
   );
-  t.equal(stepsOf(spec, old, { ...full, status: { replicas: 3 } }), 'new=3 old=2');
+  t.equal(stepsOf(spec, old, { ...saturatedSet, status: { replicas: 3 } }), 'new=3 old=2');
 });
 
 t.test('Progressing is renewed by any progress, and fails only after the deadline', async (t) => {
@@ -125,7 +125,7 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
       ...previousStatus,
     };
     return rolloutStatus(
-      deployment({ replicas: 3, ...spec }, status),
+      makeDeployment({ replicas: 3, ...spec }, status),
       sets,
       sceneStartMs + seconds * 1000,
     ).conditions?.find(({ type }) => type === 'Progressing');
@@ -157,7 +157,7 @@ t.test('a complete rollout stays complete when pods fail, and reports ReplicaFai
       status: { replicas: 3, availableReplicas, conditions: [failureCondition] },
     };
     t.hasStrict(
-      rolloutStatus(deployment({ replicas: 4 }, { conditions: [completeCondition] }), { currentSet, oldSets: [] }, sceneStartMs),
+      rolloutStatus(makeDeployment({ replicas: 4 }, { conditions: [completeCondition] }), { currentSet, oldSets: [] }, sceneStartMs),
       {
         unavailableReplicas: 4 - availableReplicas,
         conditions: [completeCondition, { type: 'Available', status }, failureCondition],
@@ -176,7 +176,7 @@ t.test('pausing and resuming are recorded, but do not hide a missed deadline', a
   ] as const) {
     const conditions = reason && [{ type: 'Progressing', status: 'Unknown', reason }];
     t.equal(
-      withPauseAndStart(deployment(spec, { conditions }), setOf('new', 1, 1), sceneStartMs).status?.conditions?.[0]
+      withPauseAndStart(makeDeployment(spec, { conditions }), setOf('new', 1, 1), sceneStartMs).status?.conditions?.[0]
         ?.reason,
       expected,
     );
@@ -184,7 +184,7 @@ t.test('pausing and resuming are recorded, but do not hide a missed deadline', a
 });
 
 t.test('the revision-history annotation and the ReplicaSet name are truncated to their limits', async (t) => {
-  const annotatedDeployment = deployment({}, {}, { annotations: { note: 'x', [`${prefix}max-replicas`]: '9' } });
+  const annotatedDeployment = makeDeployment({}, {}, { annotations: { note: 'x', [`${prefix}max-replicas`]: '9' } });
   const annotationsForHistory = (history: string) =>
     missingAnnotations(annotatedDeployment, setOf('new', 30, 1, { 'revision-history': history }), [
       setOf('b', 31, 0),
@@ -198,17 +198,17 @@ t.test('the revision-history annotation and the ReplicaSet name are truncated to
   const long = `${'2,'.repeat(998)}2`;
   for (const history of [long, `1,${long}`])
     t.equal(annotationsForHistory(history)[`${prefix}revision-history`], `${long},30`);
-  t.strictSame(missingAnnotations(deployment(), setOf('new', 9, 1), [setOf('old', 1, 0)]), {});
-  t.strictSame(missingAnnotations(deployment(), undefined, []), { [`${prefix}revision`]: '1' });
-  t.equal(newSet(deployment({}, {}, { name: 'x'.repeat(253) }), []).metadata.name.length, 253);
+  t.strictSame(missingAnnotations(makeDeployment(), setOf('new', 9, 1), [setOf('old', 1, 0)]), {});
+  t.strictSame(missingAnnotations(makeDeployment(), undefined, []), { [`${prefix}revision`]: '1' });
+  t.equal(newSet(makeDeployment({}, {}, { name: 'x'.repeat(253) }), []).metadata.name.length, 253);
 });
 
 t.test('Recreate waits for running old pods, but not for failed or unrelated pods', async (t) => {
   const old = setOf('old', 1, 0);
-  const terminatingPod = podInState('Ready', 'last', { ...deleting, ...ownedBy(old) });
+  const terminatingPod = podInState('Ready', 'last', { ...deletionMetadata, ...ownedBy(old) });
   const scene = new Scene(
     deploymentController,
-    deployment(recreate),
+    makeDeployment(recreate),
     old,
     setOf('older', 0, 0),
     terminatingPod,
@@ -218,7 +218,7 @@ t.test('Recreate waits for running old pods, but not for failed or unrelated pod
   t.strictSame([await scene.run(), await scene.remove(terminatingPod).run()], [[], ['POST replicasets']]);
   t.hasStrict(scene.status, { conditions: [{ reason: 'NewReplicaSetCreated' }] });
   t.strictSame(
-    await new Scene(deploymentController, deployment(recreate), { ...old, status: { replicas: 1 } }).run(),
+    await new Scene(deploymentController, makeDeployment(recreate), { ...old, status: { replicas: 1 } }).run(),
     [],
   );
 });
@@ -228,14 +228,14 @@ t.test('the oldest revisions are deleted, if they are known to have no pods', as
   const unobserved = { ...setOf('unobserved', 2, 0), status: { replicas: 0 } };
   const sets = [setOf('kept', 4, 0), setWithPods, unobserved, setOf('empty', 3, 0), setOf('new', 5, 1)];
   const spec = { paused: true, revisionHistoryLimit: 1 };
-  t.strictSame(await new Scene(deploymentController, deployment(spec), ...sets).run(), [
+  t.strictSame(await new Scene(deploymentController, makeDeployment(spec), ...sets).run(), [
     'DELETE replicasets/empty',
   ]);
-  t.strictSame(await new Scene(deploymentController, deployment(spec, {}, deleting), ...sets).run(), []);
+  t.strictSame(await new Scene(deploymentController, makeDeployment(spec, {}, deletionMetadata), ...sets).run(), []);
 });
 
 t.test('a failed ReplicaSet creation records an Event; creating an empty set does not', async (t) => {
-  const scene = new Scene(deploymentController, deployment({ replicas: 0 }));
+  const scene = new Scene(deploymentController, makeDeployment({ replicas: 0 }));
   scene.writeErrors.set('POST', apiError('Forbidden', 'quota'));
   await scene.run();
   t.hasStrict(scene.status, { conditions: [{ status: 'False', reason: 'ReplicaSetCreateError' }] });
@@ -245,8 +245,8 @@ t.test('a failed ReplicaSet creation records an Event; creating an empty set doe
 });
 
 t.test('an annotation rolls a Deployment back', async (t) => {
-  const firstSet = newSet(deployment({ replicas: 0, template: templateOf('old') }), []);
-  const latest = newSet(deployment({ replicas: 0 }), [firstSet]);
+  const firstSet = newSet(makeDeployment({ replicas: 0, template: templateOf('old') }), []);
+  const latest = newSet(makeDeployment({ replicas: 0 }), [firstSet]);
   for (const [revision, image, event] of [
     ['0', 'old', 'to revision 1'],
     ['2', 'new', 'the same template'],
@@ -255,7 +255,7 @@ t.test('an annotation rolls a Deployment back', async (t) => {
     const annotations = { 'deprecated.deployment.rollback.to': revision };
     const scene = new Scene(
       deploymentController,
-      deployment({ replicas: 0 }, {}, { annotations }),
+      makeDeployment({ replicas: 0 }, {}, { annotations }),
       firstSet,
       latest,
     );

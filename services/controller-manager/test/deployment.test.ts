@@ -2,7 +2,7 @@ import { ApiError, type Deployment, type Pod, type ReplicaSet, statusErrors } fr
 import type { CallContext } from '@kubelab/client';
 import { WireError } from '@kubelab/wire';
 import t from 'tap';
-import { deletionOrder } from '../src/common/deletion-order.js';
+import { sortForDeletion } from '../src/common/deletion-order.js';
 import { Expectations } from '../src/common/expectations.js';
 import { slowStart } from '../src/common/pod-control.js';
 import { planRollout, scaleProportionally } from '../src/controllers/workloads/deployment-rollout.js';
@@ -10,7 +10,7 @@ import { rolloutStatus } from '../src/controllers/workloads/deployment-status.js
 
 const template = { metadata: { name: '', labels: { app: 'a' } }, spec: { containers: [] } };
 
-function deployment(
+function makeDeployment(
   replicas: number,
   rolling: { maxSurge?: number | string; maxUnavailable?: number | string } | 'Recreate' = {},
 ): Deployment {
@@ -44,47 +44,47 @@ const plan = (steps: { set: ReplicaSet; replicas: number }[]) =>
 t.test(
   'a rolling update first scales up by maxSurge, and scales down only as far as availability allows',
   async (t) => {
-    const d = deployment(4, { maxSurge: 1, maxUnavailable: 1 });
-    t.strictSame(plan(planRollout(d, makeReplicaSet('new', 0), [makeReplicaSet('o', 4)], true)), { new: 1 });
-    t.strictSame(plan(planRollout(d, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 4)], true)), { o: 3 });
-    t.strictSame(plan(planRollout(d, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 3)], true)), { o: 1 });
-    t.strictSame(plan(planRollout(d, makeReplicaSet('new', 4, 4), [makeReplicaSet('o', 1)], true)), { o: 0 });
+    const testDeployment = makeDeployment(4, { maxSurge: 1, maxUnavailable: 1 });
+    t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 4)], true)), { new: 1 });
+    t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 4)], true)), { o: 3 });
+    t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 3)], true)), { o: 1 });
+    t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 4, 4), [makeReplicaSet('o', 1)], true)), { o: 0 });
   },
 );
 
 t.test('unavailable pods of an old set are removed first, without reducing availability', async (t) => {
-  const d = deployment(3, { maxSurge: 1, maxUnavailable: 0 });
-  t.strictSame(plan(planRollout(d, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 3, 1)], true)), {});
-  t.strictSame(plan(planRollout(d, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 2, 0)], true)), { o: 1 });
+  const testDeployment = makeDeployment(3, { maxSurge: 1, maxUnavailable: 0 });
+  t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 3, 1)], true)), {});
+  t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 2, 0)], true)), { o: 1 });
 });
 
 t.test('Recreate waits for the last old pod', async (t) => {
-  const d = deployment(3, 'Recreate');
-  t.strictSame(plan(planRollout(d, makeReplicaSet('new', 0), [makeReplicaSet('o', 3)], true)), { o: 0 });
-  t.strictSame(plan(planRollout(d, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], true)), {});
-  t.strictSame(plan(planRollout(d, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], false)), { new: 3 });
+  const testDeployment = makeDeployment(3, 'Recreate');
+  t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 3)], true)), { o: 0 });
+  t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], true)), {});
+  t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], false)), { new: 3 });
 });
 
 t.test('replicas that change during a rollout are distributed over the sets', async (t) => {
-  const d = deployment(10, { maxSurge: 0, maxUnavailable: 1 });
-  const steps = scaleProportionally(d, [makeReplicaSet('new', 2), makeReplicaSet('o', 3)], makeReplicaSet('new', 2));
+  const testDeployment = makeDeployment(10, { maxSurge: 0, maxUnavailable: 1 });
+  const steps = scaleProportionally(testDeployment, [makeReplicaSet('new', 2), makeReplicaSet('o', 3)], makeReplicaSet('new', 2));
   t.equal(
     steps.reduce((sum, step) => sum + step.replicas, 0),
     10,
   );
-  t.strictSame(plan(scaleProportionally(d, [makeReplicaSet('o', 3)], undefined)), { o: 10 });
+  t.strictSame(plan(scaleProportionally(testDeployment, [makeReplicaSet('o', 3)], undefined)), { o: 10 });
 });
 
 t.test('the status has the fields that kubectl rollout status reads', async (t) => {
   const nowMs = Date.UTC(2026, 0, 1);
-  const completeStatus = rolloutStatus(deployment(2), { currentSet: makeReplicaSet('new', 2), oldSets: [] }, nowMs);
+  const completeStatus = rolloutStatus(makeDeployment(2), { currentSet: makeReplicaSet('new', 2), oldSets: [] }, nowMs);
   t.match(completeStatus, { replicas: 2, updatedReplicas: 2, availableReplicas: 2, observedGeneration: 1 });
   t.match(completeStatus.conditions, [
     { type: 'Available', status: 'True' },
     { type: 'Progressing', reason: 'NewReplicaSetAvailable' },
   ]);
   const stuck: Deployment = {
-    ...deployment(2),
+    ...makeDeployment(2),
     status: {
       updatedReplicas: 2,
       replicas: 2,
@@ -123,7 +123,7 @@ t.test('a scale-down deletes unscheduled pods first, then unready pods, then the
     makePod('unscheduled', { status: { phase: 'Pending' } }),
   ];
   t.strictSame(
-    deletionOrder(pods).map((remaining) => remaining.metadata.name),
+    sortForDeletion(pods).map((remaining) => remaining.metadata.name),
     ['unscheduled', 'unready', 'young', 'old'],
   );
 });
@@ -135,7 +135,7 @@ t.test('expectations are satisfied by the observed events, or expire after a tim
   expectations.creationObserved('k');
   expectations.creationObserved('k');
   t.ok(expectations.waitMs('k', 1) > 0);
-  expectations.deleted('k', 'x');
+  expectations.deletionObserved('k', 'x');
   t.equal(expectations.waitMs('k', 1), 0);
   expectations.expect('k', 1, [], 0);
   t.equal(expectations.waitMs('k', 60_000), 0);

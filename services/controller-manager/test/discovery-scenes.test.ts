@@ -6,7 +6,7 @@ import t from 'tap';
 import type { Controller } from '../src/controller.js';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
 import { namespaceController } from '../src/controllers/namespaces/namespace.js';
-import { deleting, baseObject, ownedBy, Scene } from './scene.js';
+import { deletionMetadata, baseObject, ownedBy, Scene } from './scene.js';
 
 const makeApiService = (status: string) => ({
   ...baseObject('APIService', 'v1.a.io'),
@@ -33,7 +33,7 @@ function sceneOf(controller: Controller, object: KubeObject): Scene {
 
 t.test("namespace deletion waits for an aggregated API, then deletes that API's objects", async (t) => {
   const scene = sceneOf(namespaceController, {
-    ...baseObject('Namespace', 'default', deleting),
+    ...baseObject('Namespace', 'default', deletionMetadata),
     spec: { finalizers: ['kubernetes'] },
   });
   t.strictSame(await scene.run(), ['PUT status']);

@@ -10,7 +10,7 @@ import { disruptionBudgetKind } from '../src/kinds.js';
 import { TestCluster, template } from './harness.js';
 
 const labels = { app: 'web' };
-const deployment = (replicas: number): Deployment => ({
+const makeDeployment = (replicas: number): Deployment => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'web', namespace: 'default' },
@@ -41,7 +41,7 @@ t.test('disruptionsAllowed depends on minAvailable or maxUnavailable and the rep
     controllers: ['deployment', 'replicaset', 'disruption'],
     podBehavior: () => ({ readyAfterMs: 500 }),
   });
-  await cluster.create(deploymentKind, deployment(4));
+  await cluster.create(deploymentKind, makeDeployment(4));
   await cluster.waitUntil(
     '4',
     async () => (await cluster.get<Deployment>(deploymentKind, 'web')).status?.availableReplicas === 4,
@@ -66,7 +66,7 @@ t.test('an unready pod uses up the budget; unmanaged pods do not count towards e
     controllers: ['deployment', 'replicaset', 'disruption'],
     podBehavior: () => ({ readyAfterMs: 500 }),
   });
-  await cluster.create(deploymentKind, deployment(3));
+  await cluster.create(deploymentKind, makeDeployment(3));
   await cluster.create(disruptionBudgetKind, makeBudget({ maxUnavailable: 1 }));
   await cluster.waitUntil('allowed', async () => (await status(cluster))?.disruptionsAllowed === 1);
   const [firstPod] = await cluster.listPods();

@@ -94,12 +94,12 @@ t.test('Endpoints left by a deleted Service are removed; those that await their 
   });
   const cluster = await TestCluster.start(t, {
     controllers: ['endpoints'],
-    beforeControllers: async (early) => {
-      await early.create(endpointsKind, manualEndpoints('left'));
-      await early.create(endpointsKind, manualEndpoints('kept'));
+    beforeControllers: async (setupCluster) => {
+      await setupCluster.create(endpointsKind, manualEndpoints('left'));
+      await setupCluster.create(endpointsKind, manualEndpoints('kept'));
       const { selector: _selector, ...spec } = makeService().spec ?? {};
       const { metadata, ...rest } = makeService();
-      await early.create(serviceKind, { ...rest, metadata: { ...metadata, name: 'kept' }, spec });
+      await setupCluster.create(serviceKind, { ...rest, metadata: { ...metadata, name: 'kept' }, spec });
     },
   });
   await cluster.waitUntil('gone', async () => (await cluster.find(endpointsKind, 'left')) === undefined, 10_000);
@@ -247,7 +247,7 @@ t.test('each IP family of a Service has its own slices', async (t) => {
   t.strictSame(cluster.errors, []);
 });
 
-const endpoint = (name: string, ready = true): Endpoint => ({
+const makeEndpoint = (name: string, ready = true): Endpoint => ({
   addresses: [`10.0.0.${name}`],
   conditions: { ready },
   targetRef: { uid: name },
@@ -261,7 +261,7 @@ const slice = (name: string, endpoints: Endpoint[]): EndpointSlice => ({
   ports: [],
 });
 const range = (from: number, to: number) =>
-  Array.from({ length: to - from }, (_, index) => endpoint(String(from + index)));
+  Array.from({ length: to - from }, (_, index) => makeEndpoint(String(from + index)));
 t.test('as few slices as possible are written', async (t) => {
   const sliceA = slice('a', range(0, 3));
   const sliceB = slice('b', range(3, 5));
@@ -274,7 +274,7 @@ t.test('as few slices as possible are written', async (t) => {
     );
     return {
       create: create.map((group) => group.endpoints.length),
-      update: update.map((each) => [each.slice.metadata.name, each.group.endpoints.length]),
+      update: update.map((change) => [change.slice.metadata.name, change.group.endpoints.length]),
       remove: remove.map(({ metadata }) => metadata.name),
     };
   };
@@ -305,8 +305,8 @@ t.test('as few slices as possible are written', async (t) => {
 
 t.test('Endpoints omit pods without the named port, and an ExternalName Service has none', async (t) => {
   const cluster = await startCluster(t);
-  const external = makeService({ type: 'ExternalName', externalName: 'x.example' });
-  await cluster.create(serviceKind, { ...external, metadata: { name: 'external', namespace: 'default' } });
+  const externalNameService = makeService({ type: 'ExternalName', externalName: 'x.example' });
+  await cluster.create(serviceKind, { ...externalNameService, metadata: { name: 'external', namespace: 'default' } });
   await cluster.create(serviceKind, makeService({ ports: [{ port: 80, targetPort: 'mistyped' }] }));
   await addPod(cluster, 'a');
   await cluster.advance(2_000);

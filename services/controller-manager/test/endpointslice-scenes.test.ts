@@ -5,7 +5,7 @@ import { apiError } from '@kubelab/api';
 import t from 'tap';
 import { endpointSliceController } from '../src/controllers/services/endpointslice.js';
 import { type EndpointGroup, planSlices } from '../src/controllers/services/slices-plan.js';
-import { deleting, baseObject, labels, type Metadata, ownedBy, podInState, Scene } from './scene.js';
+import { deletionMetadata, baseObject, labels, type Metadata, ownedBy, podInState, Scene } from './scene.js';
 
 const service = { ...baseObject('Service', 'web'), spec: { selector: labels, ports: [{ port: 80 }] } };
 const node = baseObject('Node', 'a', { labels: { 'topology.kubernetes.io/zone': 'east' } });
@@ -13,7 +13,7 @@ const sliceLabels = {
   'kubernetes.io/service-name': 'web',
   'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
 };
-const groupOf = (addresses: string) => ({
+const makeGroup = (addresses: string) => ({
   addressType: 'IPv4',
   ports: [],
   endpoints: [...addresses].map((address) => ({ addresses: [address], targetRef: { name: address } })),
@@ -21,7 +21,7 @@ const groupOf = (addresses: string) => ({
 /** Builds a slice with one endpoint per letter of `addresses`. The letters are also the slice's name. */
 const slice = (addresses: string, metadata: Metadata = {}) => ({
   ...baseObject('EndpointSlice', addresses, { labels: sliceLabels, ...ownedBy(service), ...metadata }),
-  ...groupOf(addresses),
+  ...makeGroup(addresses),
 });
 
 t.test(
@@ -30,7 +30,7 @@ t.test(
     const textOf = ({ endpoints }: EndpointGroup) => endpoints.map(({ addresses }) => addresses).join('');
     // Each letter is an endpoint and each word a slice of at most three endpoints. In the expected writes,
     // `+def` creates a slice, `bc=bcd` updates a slice, and `-b` deletes a slice.
-    for (const [existing, desiredEndpoints, expected] of [
+    for (const [existingSlices, desiredEndpoints, expected] of [
       ['a bc', 'abc', ''],
       ['a bc', 'abcd', 'bc=bcd'],
       ['a bc', 'abcde', 'a=ade'],
@@ -40,8 +40,8 @@ t.test(
       ['b a', '', 'a= -b'],
     ] as const) {
       const { create, update, remove } = planSlices(
-        existing.split(' ').map((name) => slice(name)),
-        [groupOf(desiredEndpoints)],
+        existingSlices.split(' ').map((name) => slice(name)),
+        [makeGroup(desiredEndpoints)],
         3,
         () => true,
       );
@@ -60,8 +60,8 @@ t.test('a slice is reused only if the Service owns it and the type of address is
     [[service, slice('s')], 'PUT'],
     [[service, { ...slice('s'), addressType: 'IPv6' }], 'POST DELETE'],
     [[service, slice('s', ownedBy(service, { uid: 'earlier' }))], 'POST DELETE'],
-    [[service, slice('s', deleting)], 'POST'],
-    [[{ ...service, ...baseObject('Service', 'web', deleting) }], ''],
+    [[service, slice('s', deletionMetadata)], 'POST'],
+    [[{ ...service, ...baseObject('Service', 'web', deletionMetadata) }], ''],
     [[slice('s')], 'DELETE'],
     [[slice('s', { ownerReferences: undefined })], ''],
   ] as const) {

@@ -1,7 +1,7 @@
 import type { Node } from '@kubelab/api';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { EvictionRates } from '../src/controllers/nodes/eviction-rates.js';
+import { EvictionRateLimiter } from '../src/controllers/nodes/eviction-rates.js';
 
 const nodeInZone = (zone: string): Node => ({
   apiVersion: 'v1',
@@ -13,7 +13,7 @@ const nodeInZone = (zone: string): Node => ({
 t.test('a zone is remembered only until its next eviction is allowed', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('a');
-  const rates = new EvictionRates(world);
+  const rates = new EvictionRateLimiter(world);
   const evictIn = (zone: string) => rates.take(nodeInZone(zone), [nodeInZone(zone)]);
   for (let index = 0; index < 100; index += 1) evictIn(`zone-${index}`);
   t.equal(evictIn('zone-0'), false);

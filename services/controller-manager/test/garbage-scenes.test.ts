@@ -4,11 +4,11 @@
 import type { KubeObject } from '@kubelab/api';
 import t from 'tap';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
-import { deleting, baseObject, type Metadata, ownedBy, Scene } from './scene.js';
+import { deletionMetadata, baseObject, type Metadata, ownedBy, Scene } from './scene.js';
 
 const secret = (name: string, metadata: Metadata = {}) => baseObject('Secret', name, metadata);
 const owner = secret('owner');
-const foregroundDeletingOwner = secret('owner', { finalizers: ['other', 'foregroundDeletion'], ...deleting });
+const foregroundDeletingOwner = secret('owner', { finalizers: ['other', 'foregroundDeletion'], ...deletionMetadata });
 const blockingReference = ownedBy(owner, { blockOwnerDeletion: true });
 
 /**
@@ -20,7 +20,7 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
   [
     'an owner with other finalizers keeps its dependents',
     blockingReference,
-    [secret('owner', { finalizers: ['x'], ...deleting })],
+    [secret('owner', { finalizers: ['x'], ...deletionMetadata })],
   ],
   [
     'the finalizer alone starts no deletion',
@@ -57,10 +57,10 @@ t.test('a foreground deletion deletes all dependents, but waits only for blockin
     garbageCollector,
     owner,
     secret('loose', ownedBy(owner)),
-    secret('slow', { ...blockingReference, ...deleting }),
+    secret('slow', { ...blockingReference, ...deletionMetadata }),
   );
   await scene.run();
   t.strictSame(await scene.put(foregroundDeletingOwner).run(), ['DELETE secrets/loose']);
-  t.strictSame(await scene.put(secret('slow', deleting)).run(), ['PATCH secrets/owner']);
+  t.strictSame(await scene.put(secret('slow', deletionMetadata)).run(), ['PATCH secrets/owner']);
   t.strictSame(scene.written('PATCH')?.metadata.finalizers, ['other']);
 });

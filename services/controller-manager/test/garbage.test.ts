@@ -22,7 +22,7 @@ import { chooseControllers } from '../src/start.js';
 import { TestCluster, template } from './harness.js';
 
 const labels = { app: 'web' };
-const deployment = (): Deployment => ({
+const makeDeployment = (): Deployment => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'web', namespace: 'default' },
@@ -42,7 +42,7 @@ const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
   });
 const startWithDeployment = async (t: Parameters<typeof TestCluster.start>[0]) => {
   const cluster = await startCluster(t);
-  await cluster.create(deploymentKind, deployment());
+  await cluster.create(deploymentKind, makeDeployment());
   await cluster.waitUntil(
     '2',
     async () => (await cluster.get<Deployment>(deploymentKind, 'web')).status?.availableReplicas === 2,
@@ -82,7 +82,7 @@ t.test('orphan: the dependents stay without their owner', async (t) => {
   await cluster.waitUntil('the owner is gone', async () => (await countObjects(cluster)).join() === '0,1,2');
   const [set] = await cluster.list<ReplicaSet>(replicaSetKind);
   t.strictSame(set?.metadata.ownerReferences ?? [], []);
-  await cluster.create(deploymentKind, deployment());
+  await cluster.create(deploymentKind, makeDeployment());
   await cluster.waitUntil('adopted', async () => {
     const [now] = await cluster.list<ReplicaSet>(replicaSetKind);
     return now?.metadata.ownerReferences?.[0]?.kind === 'Deployment';
@@ -231,20 +231,20 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
         data?.['ca.crt']?.startsWith('-----BEGIN') === true,
     );
   });
-  const spec = deployment();
+  const spec = makeDeployment();
   await cluster.create<Deployment>(deploymentKind, { ...spec, metadata: { name: 'web', namespace: 'team' } });
   await cluster.waitUntil('pods', async () => {
     const pods = await cluster.listPods();
     return pods.length === 2 && pods.every(({ status }) => status?.phase === 'Running');
   });
-  const held = {
+  const metadataWithFinalizer = {
     ...ownedConfigMap('held', []).metadata,
     namespace: 'team',
     finalizers: ['example.com/hold'],
   };
   const map = await cluster.create<ConfigMap>(configMapKind, {
     ...ownedConfigMap('held', []),
-    metadata: held,
+    metadata: metadataWithFinalizer,
   });
   await cluster.delete(namespaceKind, 'team');
   const getCondition = async (type: string) =>

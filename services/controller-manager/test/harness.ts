@@ -103,7 +103,7 @@ export class TestCluster extends SimulatedCluster {
     const pods = new Informer<Pod>(client, podKind, { world, log });
     const nodes = new Informer<Node>(client, nodeKind, { world, log });
     const kubelet = new FakeKubelet(this, pods, nodes, podBehavior);
-    pods.handle({
+    pods.addHandlers({
       changed: (pod) => {
         this.podHistory.push(pod);
         kubelet.look(pod);
@@ -181,13 +181,13 @@ class FakeKubelet {
       return;
     }
     if (deletionTimestamp !== undefined) {
-      this.#once(`stop ${uid}`, behavior.stopAfterMs ?? 100, () => this.#finish(pod, behavior.exitCode ?? 0, true));
+      this.#once(`stop ${uid}`, behavior.stopAfterMs ?? 100, () => this.#terminatePod(pod, behavior.exitCode ?? 0, true));
       return;
     }
     if (behavior.readyAfterMs !== undefined)
       this.#once(`ready ${uid}`, behavior.readyAfterMs, () => this.#setRunning(pod));
     if (behavior.exitAfterMs !== undefined)
-      this.#once(`exit ${uid}`, behavior.exitAfterMs, () => this.#finish(pod, behavior.exitCode ?? 0, false));
+      this.#once(`exit ${uid}`, behavior.exitAfterMs, () => this.#terminatePod(pod, behavior.exitCode ?? 0, false));
   }
 
   /** Chooses the node of the pod's affinity, or else the one with the fewest pods. */
@@ -227,7 +227,7 @@ class FakeKubelet {
     await this.#patchStatus(currentPod, status);
   }
 
-  async #finish(pod: Pod, exitCode: number, isDeleting: boolean): Promise<void> {
+  async #terminatePod(pod: Pod, exitCode: number, isDeleting: boolean): Promise<void> {
     const currentPod = this.#pods.get(keyOf(pod));
     if (currentPod?.metadata.uid !== pod.metadata.uid || currentPod === undefined) return;
     const isFinished = currentPod.status?.phase === 'Succeeded' || currentPod.status?.phase === 'Failed';

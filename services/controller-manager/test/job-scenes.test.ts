@@ -12,7 +12,7 @@ import { planPods } from '../src/controllers/jobs/job-pods.js';
 import { judgeFailure } from '../src/controllers/jobs/job-policy.js';
 import {
   atSecond,
-  deleting,
+  deletionMetadata,
   baseObject,
   type Metadata,
   ownedBy,
@@ -49,7 +49,7 @@ function withContainers(phase: string, ...statuses: object[]): Pod {
   }));
   return { ...makePod(phase), status: { phase, containerStatuses } };
 }
-const exited = (exitCode: number, seconds = 0) => ({
+const exitedStatus = (exitCode: number, seconds = 0) => ({
   state: { terminated: { exitCode, finishedAt: atSecond(seconds) } },
 });
 
@@ -98,7 +98,7 @@ t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 m
     { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] },
   ];
   const actionFor = (failedPod: Pod) => judgeFailure(job({ podFailurePolicy: { rules } }), failedPod).action;
-  const containers = [{}, exited(0), exited(1), exited(2), { name: 'side', ...exited(2) }, exited(3)];
+  const containers = [{}, exitedStatus(0), exitedStatus(1), exitedStatus(2), { name: 'side', ...exitedStatus(2) }, exitedStatus(3)];
   t.equal(
     containers.map((status) => actionFor(withContainers('Failed', status))).join(),
     'Count,Count,Count,Count,FailIndex,FailJob',
@@ -112,27 +112,27 @@ t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 m
 });
 
 t.test('a terminating pod counts as failed, unless the Job awaits its exit or succeeded', async (t) => {
-  const pods = [makePod('Running', 'going', deleting), makePod('Running', 'busy'), makePod('Failed', 'failed')];
-  for (const [spec, ending, expectedFailedUids, released] of [
+  const pods = [makePod('Running', 'going', deletionMetadata), makePod('Running', 'busy'), makePod('Failed', 'failed')];
+  for (const [spec, endingCondition, expectedFailedUids, released] of [
     [{}, undefined, 'going,failed', 2],
     [{ podReplacementPolicy: 'Failed' }, undefined, 'failed', 1],
     [onUnready('Count'), undefined, 'failed', 1],
     [{}, 'SuccessCriteriaMet', 'failed', 3],
     [{}, 'FailureTarget', 'going,busy,failed', 3],
   ] as const) {
-    const { status, release } = countPods(job(spec), pods, ending);
+    const { status, release } = countPods(job(spec), pods, endingCondition);
     t.strictSame([status.uncountedTerminatedPods?.failed?.join(), release.length], [expectedFailedUids, released]);
   }
-  t.equal(countPods({ ...job(), ...baseObject('Job', 'work', deleting) }, pods).release.length, 3);
+  t.equal(countPods({ ...job(), ...baseObject('Job', 'work', deletionMetadata) }, pods).release.length, 3);
 });
 
 t.test(
   'the backoff starts when a pod exits, doubles up to ten minutes, and is reset by a success',
   async (t) => {
-    const backoffSecondsAfter = (...finished: Pod[]) => {
+    const backoffSecondsAfter = (...finishedPods: Pod[]) => {
       const backoff = new Backoff();
-      backoff.note(finished);
-      return Math.max(0, backoff.endMs - sceneStartMs) / 1000;
+      backoff.note(finishedPods);
+      return Math.max(0, backoff.endsAtMs - sceneStartMs) / 1000;
     };
     const makeFailedPods = (count: number) =>
       Array.from({ length: count }, (_, number) => makePod('Failed', `x${number}`));
@@ -140,14 +140,14 @@ t.test(
       [1, 2, 6, 7, 9].map((count) => backoffSecondsAfter(...makeFailedPods(count))),
       [10, 20, 320, 600, 600],
     );
-    t.equal(backoffSecondsAfter(withContainers('Failed', exited(1, 3), exited(1, 7)), ...makeFailedPods(1)), 27);
+    t.equal(backoffSecondsAfter(withContainers('Failed', exitedStatus(1, 3), exitedStatus(1, 7)), ...makeFailedPods(1)), 27);
     t.equal(
       backoffSecondsAfter(
         makePod('Ready', 'x', { deletionTimestamp: atSecond(35), deletionGracePeriodSeconds: 30 }),
       ),
       15,
     );
-    t.equal(backoffSecondsAfter(withContainers('Succeeded', exited(0, 1)), ...makeFailedPods(3)), 0);
+    t.equal(backoffSecondsAfter(withContainers('Succeeded', exitedStatus(0, 1)), ...makeFailedPods(3)), 0);
   },
 );
 
@@ -203,7 +203,7 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
     ['Running', 1],
     ['Failed', 0],
   ] as const) {
-    const scene = new Scene(jobController, late, makePod(state, 'x', { finalizers: [], ...deleting }));
+    const scene = new Scene(jobController, late, makePod(state, 'x', { finalizers: [], ...deletionMetadata }));
     t.strictSame(await scene.run(), []);
     t.hasStrict(scene.status, { terminating, conditions: [{ type: 'FailureTarget' }] });
     t.equal(scene.events.length, 1 - terminating);
@@ -216,17 +216,17 @@ t.test("a Job is not reconciled while the cache lacks the controller's last stat
 });
 
 t.test('the finalizer is removed from pods that no running job will count', async (t) => {
-  const finished = job({}, { conditions: [{ type: 'Complete', status: 'True' }] });
+  const finishedJob = job({}, { conditions: [{ type: 'Complete', status: 'True' }] });
   const owners = {
-    own: ownedBy(finished),
+    own: ownedBy(finishedJob),
     orphan: { ownerReferences: [] },
-    earlier: ownedBy(finished, { uid: 'old' }),
+    earlier: ownedBy(finishedJob, { uid: 'old' }),
     foreign: ownedBy(baseObject('ReplicaSet', 'r')),
   };
   const pods = Object.entries(owners).map(([name, metadata]) => makePod('Running', name, metadata));
   const scene = new Scene(
     jobController,
-    finished,
+    finishedJob,
     podInState('Running', 'plain'),
     makePod('Failed', 'counted', { finalizers: [] }),
     ...pods,

@@ -18,12 +18,12 @@ const job = (spec: object = {}, restartPolicy = 'Never'): Job => ({
     ...spec,
   },
 });
-const exits = (exitCode = 0, exitAfterMs = 2_000): PodBehavior => ({
+const exitsWith = (exitCode = 0, exitAfterMs = 2_000): PodBehavior => ({
   readyAfterMs: 200,
   exitAfterMs,
   exitCode,
 });
-const startCluster = (t: Parameters<typeof TestCluster.start>[0], podBehavior: (pod: Pod) => PodBehavior = () => exits()) =>
+const startCluster = (t: Parameters<typeof TestCluster.start>[0], podBehavior: (pod: Pod) => PodBehavior = () => exitsWith()) =>
   TestCluster.start(t, { controllers: ['job', 'ttl-after-finished', 'garbage-collector'], podBehavior });
 const status = async (cluster: TestCluster) => (await cluster.get<Job>(jobKind, 'work')).status;
 const findTrueCondition = async (cluster: TestCluster, type: string) =>
@@ -67,7 +67,7 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
   let rejectedCount = 0;
   const cluster = await TestCluster.start(t, {
     controllers: ['job'],
-    podBehavior: () => exits(),
+    podBehavior: () => exitsWith(),
     refuse: ({ method, path, body }) => {
       const isCompletionWrite =
         method === 'PUT' && path.endsWith('/status') && /"Complete"/.test(new TextDecoder().decode(body));
@@ -85,7 +85,7 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
 });
 
 t.test('without completions, the first success completes the job', async (t) => {
-  const cluster = await startCluster(t, () => exits(0, 1_000));
+  const cluster = await startCluster(t, () => exitsWith(0, 1_000));
   await cluster.create(jobKind, job({ parallelism: 3 }));
   await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
   t.equal(countCreatedPods(cluster), 3, 'no pod was recreated');
@@ -93,7 +93,7 @@ t.test('without completions, the first success completes the job', async (t) => 
 });
 
 t.test('failed pods are replaced with growing delays, up to backoffLimit', async (t) => {
-  const cluster = await startCluster(t, () => exits(1, 1_000));
+  const cluster = await startCluster(t, () => exitsWith(1, 1_000));
   await cluster.create(jobKind, job({ backoffLimit: 2 }));
   await cluster.waitUntil('failed', async () => (await findTrueCondition(cluster, 'Failed')) !== undefined);
   t.match(await findTrueCondition(cluster, 'Failed'), {
@@ -106,15 +106,15 @@ t.test('failed pods are replaced with growing delays, up to backoffLimit', async
   const creationTimesMs = (await cluster.listPods())
     .map((pod) => Date.parse(pod.metadata.creationTimestamp ?? ''))
     .sort();
-  const gaps = creationTimesMs.slice(1).map((createdAtMs, previousIndex) => createdAtMs - (creationTimesMs[previousIndex] ?? 0));
-  t.ok((gaps[0] ?? 0) >= 10_000 && (gaps[1] ?? 0) >= 20_000, `${gaps} ms apart`);
+  const gapsMs = creationTimesMs.slice(1).map((createdAtMs, previousIndex) => createdAtMs - (creationTimesMs[previousIndex] ?? 0));
+  t.ok((gapsMs[0] ?? 0) >= 10_000 && (gapsMs[1] ?? 0) >= 20_000, `${gapsMs} ms apart`);
 });
 
 t.test(
   "an Indexed Job completes each index, and exposes it in the pod's name, hostname, label and env",
   async (t) => {
     const cluster = await startCluster(t, (pod) =>
-      exits(index(pod) === 1 && countCreatedPods(cluster) <= 3 ? 1 : 0, 1_000),
+      exitsWith(index(pod) === 1 && countCreatedPods(cluster) <= 3 ? 1 : 0, 1_000),
     );
     await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 3, parallelism: 3 }));
     await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
@@ -128,7 +128,7 @@ t.test(
 );
 
 t.test('backoffLimitPerIndex: an index that fails permanently does not affect the others', async (t) => {
-  const cluster = await startCluster(t, (pod) => exits(index(pod) === 1 ? 1 : 0, 1_000));
+  const cluster = await startCluster(t, (pod) => exitsWith(index(pod) === 1 ? 1 : 0, 1_000));
   await cluster.create(
     jobKind,
     job({ completionMode: 'Indexed', completions: 3, parallelism: 3, backoffLimitPerIndex: 1 }),
@@ -139,7 +139,7 @@ t.test('backoffLimitPerIndex: an index that fails permanently does not affect th
 });
 
 t.test('podFailurePolicy: an exit code can fail the job immediately', async (t) => {
-  const cluster = await startCluster(t, () => exits(42, 1_000));
+  const cluster = await startCluster(t, () => exitsWith(42, 1_000));
   const rules = [{ action: 'FailJob', onExitCodes: { operator: 'In', values: [42] } }];
   await cluster.create(jobKind, job({ backoffLimit: 6, podFailurePolicy: { rules } }));
   await cluster.waitUntil('failed', async () => (await findTrueCondition(cluster, 'Failed')) !== undefined);
@@ -164,7 +164,7 @@ t.test('podFailurePolicy Ignore does not count failures', async (t) => {
 });
 
 t.test('successPolicy: enough successful indexes complete the job and stop the other pods', async (t) => {
-  const cluster = await startCluster(t, (pod) => (index(pod) === 0 ? exits(0, 1_000) : { readyAfterMs: 100 }));
+  const cluster = await startCluster(t, (pod) => (index(pod) === 0 ? exitsWith(0, 1_000) : { readyAfterMs: 100 }));
   const successPolicy = { rules: [{ succeededIndexes: '0', succeededCount: 1 }] };
   await cluster.create(
     jobKind,
@@ -180,7 +180,7 @@ t.test('successPolicy: enough successful indexes complete the job and stop the o
 });
 
 t.test('suspend stops the pods without counting them, resume starts them again', async (t) => {
-  const cluster = await startCluster(t, () => exits(0, 5_000));
+  const cluster = await startCluster(t, () => exitsWith(0, 5_000));
   await cluster.create(jobKind, job({ parallelism: 2, completions: 2 }));
   await cluster.waitUntil('2 active', async () => (await status(cluster))?.active === 2);
   const { startTime = '' } = (await status(cluster)) ?? {};
@@ -272,14 +272,14 @@ t.test('index lists are parsed and formatted, and success and failure policies a
   t.equal(meetsSuccessPolicy(spec, new Set([0, 7])), undefined);
   t.equal(meetsSuccessPolicy(spec, new Set([0, 2])), 'Matched rules at index 0');
   t.equal(meetsSuccessPolicy(spec, new Set([5, 6, 7, 8, 9])), 'Matched rules at index 1');
-  const disrupted: Pod = {
+  const disruptedPod: Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'p', namespace: 'n' },
     status: { phase: 'Failed', conditions: [{ type: 'DisruptionTarget', status: 'True' }] },
   };
   const rules = [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }];
-  t.equal(judgeFailure(job({ podFailurePolicy: { rules } }), disrupted).action, 'Ignore');
+  t.equal(judgeFailure(job({ podFailurePolicy: { rules } }), disruptedPod).action, 'Ignore');
 });
 
 t.test('the generateName of an indexed pod ends with its index, also for a long name', async (t) => {
@@ -303,7 +303,7 @@ t.test('pods that are orphaned by the deletion of their Job lose the tracking fi
 });
 
 t.test('an index keeps its number of failures although its failed pod is deleted', async (t) => {
-  const cluster = await startCluster(t, () => exits(1, 500));
+  const cluster = await startCluster(t, () => exitsWith(1, 500));
   await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 1, backoffLimitPerIndex: 1 }));
   await cluster.advance(2_000);
   await cluster.delete(podKind, (await cluster.listPods())[0]?.metadata.name ?? '');

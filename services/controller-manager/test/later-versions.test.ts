@@ -127,7 +127,7 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
   if (toys === undefined) throw new Error('the definition is not established');
   const oldObject = await create(toys, 'old', {});
   await lab.patch(crdKind, name, { spec: { versions: versions('v2') } });
-  const fresh = await create(toys, 'fresh', {});
+  const newObject = await create(toys, 'fresh', {});
   const migrate = async (migration: string, resource = 'toys') => {
     await create(kinds.migrationKind, migration, { resource: { group, resource } });
     await lab.advance(62_000);
@@ -142,7 +142,7 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
   rejectionMessage = undefined;
   t.equal(await migrate('again'), 'Succeeded v2');
   t.not((await lab.get(toys, 'old')).metadata.resourceVersion, oldObject.metadata.resourceVersion);
-  t.equal((await lab.get(toys, 'fresh')).metadata.resourceVersion, fresh.metadata.resourceVersion);
+  t.equal((await lab.get(toys, 'fresh')).metadata.resourceVersion, newObject.metadata.resourceVersion);
 });
 
 t.test('a taint of a device evicts its pod when the toleration expires', async (t) => {

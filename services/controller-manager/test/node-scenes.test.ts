@@ -12,10 +12,10 @@ import { taintsFor } from '../src/controllers/nodes/node-taints.js';
 import { atSecond, baseObject, podInState, Scene } from './scene.js';
 
 const taint = (state: string, effect: string) => ({ key: `node.kubernetes.io/${state}`, effect });
-function makeNode(name: string, status = 'True', spec: Node['spec'] = {}, heartbeat = 0): Node {
+function makeNode(name: string, status = 'True', spec: Node['spec'] = {}, heartbeatAtSecond = 0): Node {
   const conditions = [
     { type: 'Custom', status: 'True' },
-    { type: 'Ready', status, lastHeartbeatTime: atSecond(heartbeat) },
+    { type: 'Ready', status, lastHeartbeatTime: atSecond(heartbeatAtSecond) },
   ];
   return { ...baseObject('Node', name), spec, status: { conditions } };
 }
@@ -28,11 +28,11 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
     podInState('Ready', 'x'),
     podInState('Running', 'y'),
   );
-  const foreignLease = baseObject('Lease', 'a');
+  const unrelatedLease = baseObject('Lease', 'a');
   scene.writeErrors.set('PATCH pods', apiError('NotFound', 'gone'));
   await scene.run(39_500);
-  t.strictSame(await scene.put(foreignLease, makeNode('a'), makeNode('b', 'True', {}, 39)).run(5_000), []);
-  t.strictSame(await scene.put(foreignLease).run(1_000), ['PATCH nodes/a']);
+  t.strictSame(await scene.put(unrelatedLease, makeNode('a'), makeNode('b', 'True', {}, 39)).run(5_000), []);
+  t.strictSame(await scene.put(unrelatedLease).run(1_000), ['PATCH nodes/a']);
   t.hasStrict(scene.status, {
     conditions: [
       { status: 'True' },
@@ -89,11 +89,11 @@ t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is 
     [4, 4, 0.1],
   ] as const) {
     const nodes = Array.from({ length: nodeCount }, (_, index) => makeNode('n', index < unhealthy ? 'False' : 'True'));
-    const elsewhere = {
+    const nodeInOtherZone = {
       ...makeNode('e'),
       ...baseObject('Node', 'e', { labels: { 'topology.kubernetes.io/zone': 'e' } }),
     };
-    t.equal(evictionsPerSecond('/', [elsewhere, ...nodes]), rate, `${unhealthy} of ${nodeCount}`);
+    t.equal(evictionsPerSecond('/', [nodeInOtherZone, ...nodes]), rate, `${unhealthy} of ${nodeCount}`);
   }
 });
 
@@ -121,10 +121,10 @@ function setUpHeartbeats({ isPortClosed = true } = {}) {
     clock: { nowMs: () => 0, monotonicMs: () => state.nowMs },
   };
   /** Only the kubelet at port 1 has responded. All kubelets exit at 2 s. */
-  const watchProcess: WatchProcess = ({ address: { port }, ended }) => {
-    state.exitCallbacksByPort.set(port, () => ended?.());
+  const watchProcess: WatchProcess = ({ address: { port }, onExit }) => {
+    state.exitCallbacksByPort.set(port, () => onExit?.());
     return {
-      endedAtMs: 2_000,
+      exitedAtMs: 2_000,
       hasResponded: port === 1,
       isConnected: false,
       confirmExited: async () => isPortClosed,
@@ -134,7 +134,7 @@ function setUpHeartbeats({ isPortClosed = true } = {}) {
   const limits = nodeLimits({ nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '' });
   const silence = new NodeHeartbeats(
     { world, watchProcess },
-    { limits, lookEveryMs: 1_000, ended: (name) => state.reported.add(name) },
+    { limits, lookEveryMs: 1_000, onKubeletExit: (name) => state.reported.add(name) },
   );
   /** Returns why a node with this kubelet port is lost, or undefined. */
   const look = (name: string, Port: number, type = 'InternalIP') =>

@@ -4,10 +4,10 @@
 import { type Lease, leaseKind, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import t from 'tap';
 import { evictionsPerSecond, zoneStates } from '../src/controllers/nodes/eviction-rates.js';
-import { evictAtMs } from '../src/controllers/nodes/taint-eviction.js';
+import { computeEvictionTime } from '../src/controllers/nodes/taint-eviction.js';
 import { TestCluster } from './harness.js';
 
-const heartbeatMs = 5_000;
+const heartbeatIntervalMs = 5_000;
 /** Simulates kubelet heartbeats: periodically renews the Lease of each node in `liveNodes`. */
 function keepAlive(cluster: TestCluster, liveNodes: Set<string>): void {
   const nodesWithLease = new Set<string>();
@@ -26,7 +26,7 @@ function keepAlive(cluster: TestCluster, liveNodes: Set<string>): void {
   };
   cluster.world.timers.setInterval(() => {
     for (const name of liveNodes) renewLease(name).catch((error: unknown) => cluster.errors.push(String(error)));
-  }, heartbeatMs);
+  }, heartbeatIntervalMs);
 }
 const makePod = (name: string, nodeName: string, tolerations: object[] = []): Pod => ({
   apiVersion: 'v1',
@@ -203,16 +203,16 @@ t.test('evicting a pod preserves a condition that another client writes concurre
         return undefined;
       },
     });
-    const { spec, metadata, ...held } = makePod('held', 'node-1');
+    const { spec, metadata, ...podFields } = makePod('held', 'node-1');
     const finalizers = ['example.com/wait'];
-    await cluster.create(podKind, { ...held, spec, metadata: { ...metadata, finalizers } });
+    await cluster.create(podKind, { ...podFields, spec, metadata: { ...metadata, finalizers } });
     await triggerDeletion(cluster);
-    const find = () => cluster.get<Pod>(podKind, 'held');
+    const getPod = () => cluster.get<Pod>(podKind, 'held');
     await cluster.waitUntil(
       'the pod terminates',
-      async () => (await find()).metadata.deletionTimestamp !== undefined,
+      async () => (await getPod()).metadata.deletionTimestamp !== undefined,
     );
-    const types = (await find()).status?.conditions?.map(({ type }) => type).sort();
+    const types = (await getPod()).status?.conditions?.map(({ type }) => type).sort();
     t.strictSame(types, ['DisruptionTarget', 'example.com/gate'], controller);
     t.strictSame(cluster.errors, []);
   }
@@ -273,10 +273,10 @@ t.test('pods of a node that was deleted while no controller ran are removed', as
   const cluster = await TestCluster.start(t, {
     controllers: ['pod-garbage-collector'],
     nodes: ['node-1', 'node-2'],
-    beforeControllers: async (early) => {
-      await early.create(podKind, makePod('a', 'node-1'));
-      await early.create(podKind, makePod('b', 'node-2'));
-      await early.delete(nodeKind, 'node-1');
+    beforeControllers: async (initialCluster) => {
+      await initialCluster.create(podKind, makePod('a', 'node-1'));
+      await initialCluster.create(podKind, makePod('b', 'node-2'));
+      await initialCluster.delete(nodeKind, 'node-1');
     },
   });
   const listPodNames = async () => (await cluster.listPods()).map(({ metadata }) => metadata.name).join();
@@ -290,9 +290,9 @@ const makeNode = (name: string, zone: string, ready: boolean): Node => ({
   metadata: { name, labels: { 'topology.kubernetes.io/zone': zone } },
   status: { conditions: [{ type: 'Ready', status: ready ? 'True' : 'Unknown' }] },
 });
-const zone = (name: string, up: number, down: number) => [
+const zone = (name: string, up: number, downCount: number) => [
   ...Array.from({ length: up }, (_, at) => makeNode(`${name}-up-${at}`, name, true)),
-  ...Array.from({ length: down }, (_, at) => makeNode(`${name}-down-${at}`, name, false)),
+  ...Array.from({ length: downCount }, (_, at) => makeNode(`${name}-down-${at}`, name, false)),
 ];
 t.test('the state of a zone determines its eviction rate', async (t) => {
   const table: readonly (readonly [what: string, nodes: Node[], perSecond: number])[] = [
@@ -308,7 +308,7 @@ t.test('the state of a zone determines its eviction rate', async (t) => {
 
 t.test("a pod's tolerations determine when a NoExecute taint evicts it", async (t) => {
   const taint = { key: 'k', effect: 'NoExecute' };
-  const evictionTime = (tolerations: object[]) => evictAtMs(makePod('p', 'n', tolerations), [taint], () => 1_000);
+  const evictionTime = (tolerations: object[]) => computeEvictionTime(makePod('p', 'n', tolerations), [taint], () => 1_000);
   t.equal(evictionTime([]), 0);
   t.equal(evictionTime([{ key: 'k', operator: 'Exists' }]), undefined);
   t.equal(

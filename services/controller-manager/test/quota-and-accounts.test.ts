@@ -22,8 +22,8 @@ function quotaKind(): KindInfo {
   if (kind === undefined) throw new Error('the table of kinds has no ResourceQuota');
   return kind;
 }
-const decoded = (text: string | undefined) => Buffer.from(text ?? '', 'base64').toString();
-const encoded = (text: string) => Buffer.from(text).toString('base64');
+const fromBase64 = (text: string | undefined) => Buffer.from(text ?? '', 'base64').toString();
+const toBase64 = (text: string) => Buffer.from(text).toString('base64');
 
 t.test('a new quota counts existing objects, and subtracts finished and deleted pods', async (t) => {
   const cluster = await TestCluster.start(t, {
@@ -64,14 +64,14 @@ t.test('stale quota usage is recalculated when the controller starts', async (t)
   const hard = { pods: '3' };
   const cluster = await TestCluster.start(t, {
     controllers: ['resourcequota'],
-    beforeControllers: async (early) => {
+    beforeControllers: async (initialCluster) => {
       const quota = {
         apiVersion: 'v1',
         kind: 'ResourceQuota',
         metadata: { name: 'team', namespace: 'default' },
       };
-      await early.create<ResourceQuota>(quotaKind(), { ...quota, spec: { hard } });
-      await early.patch(quotaKind(), 'team', { status: { hard, used: { pods: '3' } } }, 'status');
+      await initialCluster.create<ResourceQuota>(quotaKind(), { ...quota, spec: { hard } });
+      await initialCluster.patch(quotaKind(), 'team', { status: { hard, used: { pods: '3' } } }, 'status');
     },
   });
   const used = async () => (await cluster.get<ResourceQuota>(quotaKind(), 'team')).status?.used?.pods;
@@ -148,9 +148,9 @@ t.test(
     const secret = () => cluster.find<Secret>(secretKind, 'robot-token');
     await cluster.waitUntil('filled in', async () => (await secret())?.data?.token !== undefined, 10_000);
     const data = (await secret())?.data;
-    t.match(decoded(data?.['ca.crt']), /^-----BEGIN CERTIFICATE/);
-    t.equal(decoded(data?.namespace), 'default');
-    t.match(unverifiedClaims(decoded(data?.token)), {
+    t.match(fromBase64(data?.['ca.crt']), /^-----BEGIN CERTIFICATE/);
+    t.equal(fromBase64(data?.namespace), 'default');
+    t.match(unverifiedClaims(fromBase64(data?.token)), {
       sub: 'system:serviceaccount:default:robot',
       'kubernetes.io/serviceaccount/secret.name': 'robot-token',
     });
@@ -166,9 +166,9 @@ t.test('expired bootstrap tokens are deleted', async (t) => {
     const expiration =
       ttlMs === undefined ? undefined : new Date(cluster.world.clock.nowMs() + ttlMs).toISOString();
     const data = {
-      'token-id': encoded(id),
-      'token-secret': encoded('0123456789abcdef'),
-      ...(expiration === undefined ? {} : { expiration: encoded(expiration) }),
+      'token-id': toBase64(id),
+      'token-secret': toBase64('0123456789abcdef'),
+      ...(expiration === undefined ? {} : { expiration: toBase64(expiration) }),
     };
     const metadata = { name: `bootstrap-token-${id}`, namespace: 'kube-system' };
     return { apiVersion: 'v1', kind: 'Secret', metadata, type: 'bootstrap.kubernetes.io/token', data };

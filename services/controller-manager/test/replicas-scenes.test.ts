@@ -7,7 +7,7 @@ import { daemonSetController } from '../src/controllers/workloads/daemonset.js';
 import { replicaSetController } from '../src/controllers/workloads/replicaset.js';
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
 import {
-  deleting,
+  deletionMetadata,
   baseObject,
   labels,
   type Metadata,
@@ -50,18 +50,18 @@ for (const [kind, controller, availableField] of [
       [[], 'POST pods', /^FailedCreate/],
       [[makePod('web-0'), makePod('web-1')], 'DELETE pods', /^FailedDelete/],
     ] as const) {
-      const eager = { ...owner, spec: { ...owner.spec, minReadySeconds: 0 } };
-      const scene = createScene(eager).put(...pods);
+      const ownerWithoutDelay = { ...owner, spec: { ...owner.spec, minReadySeconds: 0 } };
+      const scene = createScene(ownerWithoutDelay).put(...pods);
       scene.writeErrors.set(rejectedWrite, apiError('Forbidden', 'no'));
       await scene.run();
-      await scene.put({ ...eager, status: scene.status }).run();
+      await scene.put({ ...ownerWithoutDelay, status: scene.status }).run();
       t.ok((await scene.run(100)).some((target) => target.startsWith(rejectedWrite)));
       t.ok(scene.events.some((event) => reason.test(event)));
     }
   });
 
   t.test(`${kind}: no pod is created while the owner is being deleted`, async (t) => {
-    t.strictSame(await createScene(ownerWith(deleting)).run(), []);
+    t.strictSame(await createScene(ownerWith(deletionMetadata)).run(), []);
   });
 
   if (availableField !== undefined)
@@ -83,15 +83,15 @@ t.test(
       ...baseObject('ReplicaSet', name, ownedBy(baseObject('Deployment', owner))),
       spec: { replicas, ...workload },
     });
-    const [set, sibling, foreign] = [setOf('new', 'web', 1), setOf('old', 'web', 1), setOf('other', 'db', 2)];
+    const [set, sibling, unrelatedSet] = [setOf('new', 'web', 1), setOf('old', 'web', 1), setOf('other', 'db', 2)];
     const otherPods = [
       podInState('Ready', 'y', ownedBy(set), 'b'),
       podInState('Ready', 'related', ownedBy(sibling), 'b'),
       podInState('Failed', 'ended', ownedBy(sibling)),
-      podInState('Ready', 'db-1', ownedBy(foreign)),
-      podInState('Ready', 'db-2', ownedBy(foreign)),
+      podInState('Ready', 'db-1', ownedBy(unrelatedSet)),
+      podInState('Ready', 'db-2', ownedBy(unrelatedSet)),
     ];
-    for (const [cost, deleted] of [
+    for (const [cost, deletedPod] of [
       ['0', 'y'],
       ['-1', 'x'],
     ] as const) {
@@ -100,11 +100,11 @@ t.test(
         replicaSetController,
         set,
         sibling,
-        foreign,
+        unrelatedSet,
         podInState('Ready', 'x', { annotations, ...ownedBy(set) }),
         ...otherPods,
       );
-      t.strictSame([await scene.run(), await scene.put(set).run()], [[`DELETE pods/${deleted}`], []]);
+      t.strictSame([await scene.run(), await scene.put(set).run()], [[`DELETE pods/${deletedPod}`], []]);
     }
   },
 );

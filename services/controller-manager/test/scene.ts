@@ -111,7 +111,7 @@ export class Scene {
 
 export type Metadata = Partial<KubeObject['metadata']>;
 export const labels = { app: 'web' };
-export const deleting = { deletionTimestamp: atSecond(0) };
+export const deletionMetadata = { deletionTimestamp: atSecond(0) };
 export const templateOf = (image: string) => ({
   metadata: { name: '', labels },
   spec: { containers: [{ name: 'main', image }] },

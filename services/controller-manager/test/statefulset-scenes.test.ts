@@ -4,7 +4,7 @@
 import { apiError, type StatefulSet } from '@kubelab/api';
 import t from 'tap';
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
-import { deleting, baseObject, ofRevision, ownedBy, podInState, revisionsOf, Scene, workload } from './scene.js';
+import { deletionMetadata, baseObject, ofRevision, ownedBy, podInState, revisionsOf, Scene, workload } from './scene.js';
 
 type Spec = Partial<NonNullable<StatefulSet['spec']>>;
 const owner = baseObject('StatefulSet', 'web');
@@ -21,14 +21,14 @@ function sceneOf(spec: Spec, podStates: string): Scene {
     const name = `web-${ordinal}`;
     const labels = { 'statefulset.kubernetes.io/pod-name': name, ...ofRevision(revision).labels };
     const metadata = { labels, ...ownedBy(owner) };
-    if (state === 'Terminating') return podInState('Ready', name, { ...deleting, ...metadata });
+    if (state === 'Terminating') return podInState('Ready', name, { ...deletionMetadata, ...metadata });
     return state === '-' ? [] : podInState(state, name, metadata);
   });
   const set = { ...owner, spec: { ...workload, ...spec }, status: { currentRevision: 'old' } };
   return new Scene(statefulSetController, set, ...revisionsOf(set, 'unused', 'old', 'new'), ...pods);
 }
 
-const deletions: [string, Spec, pods: string, ordinals: number[]][] = [
+const deletionCases: [string, Spec, pods: string, ordinals: number[]][] = [
   ['scaling down waits for the pods that stay', {}, 'Running Ready', []],
   ['scaling down waits for a terminating pod', {}, 'Ready Ready Terminating', []],
   ['the last pod goes if it is the only unhealthy one', {}, 'Ready Ready Running', [2]],
@@ -45,7 +45,7 @@ const deletions: [string, Spec, pods: string, ordinals: number[]][] = [
     [],
   ],
 ];
-for (const [title, spec, pods, ordinals] of deletions)
+for (const [title, spec, pods, ordinals] of deletionCases)
   t.test(title, async (t) => {
     t.strictSame(
       await sceneOf(spec, pods).run(),
@@ -98,7 +98,7 @@ t.test('a pod waits until a PVC that is about to be deleted is gone', async (t) 
   };
   for (const [metadata, whenScaled, waits] of [
     [ownedBy(baseObject('Pod', 'web-0')), 'Delete', true],
-    [deleting, 'Retain', true],
+    [deletionMetadata, 'Retain', true],
     [ownedBy(baseObject('Pod', 'web-0')), 'Retain', false],
     [ownedBy(baseObject('Pod', 'other')), 'Delete', false],
     [{}, 'Delete', false],

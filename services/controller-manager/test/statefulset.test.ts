@@ -113,8 +113,8 @@ t.test('a rolling update goes from the highest ordinal to the partition', async 
   await cluster.waitUntil('db-2 is new', async () => (await status(cluster))?.updatedReplicas === 1);
   await cluster.advance(20_000);
   t.strictSame((await cluster.listPods()).map(image), ['node:1', 'node:1', 'node:2']);
-  const held = await status(cluster);
-  t.not(held?.currentRevision, held?.updateRevision);
+  const partitionedStatus = await status(cluster);
+  t.not(partitionedStatus?.currentRevision, partitionedStatus?.updateRevision);
   // A deleted pod below the partition is recreated with its old revision.
   await cluster.delete(podKind, 'db-0');
   await cluster.waitUntil('db-0 again', async () => (await status(cluster))?.readyReplicas === 3);
@@ -151,8 +151,8 @@ t.test('a rolling update completes although its pods disappear immediately', asy
     await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
     await cluster.advance(30_000);
     t.strictSame((await cluster.listPods()).map(image), images, `partition ${partition} from ${ordinals.start}`);
-    const deleted = (await cluster.events('SuccessfulDelete')).length;
-    t.equal(deleted, images.filter((name) => name === 'node:2').length, 'each pod is deleted once');
+    const deletionCount = (await cluster.events('SuccessfulDelete')).length;
+    t.equal(deletionCount, images.filter((name) => name === 'node:2').length, 'each pod is deleted once');
   }
 });
 

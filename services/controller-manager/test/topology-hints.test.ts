@@ -32,7 +32,7 @@ const makeNode = (
   metadata: { name, labels: { ...(zone === '' ? {} : { 'topology.kubernetes.io/zone': zone }), ...extraLabels } },
   status: { allocatable: { cpu }, conditions: [{ type: 'Ready', status: 'True' }] },
 });
-const endpoints = (...zones: readonly string[]): Endpoint[] =>
+const makeEndpoints = (...zones: readonly string[]): Endpoint[] =>
   zones.map((zone, index) => ({
     addresses: [`10.0.0.${index}`],
     conditions: { ready: true },
@@ -46,29 +46,29 @@ const zoneHints = (allEndpoints: readonly Endpoint[]) =>
 t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoints first', async (t) => {
   const two = [makeNode('x', 'a', '4'), makeNode('y', 'b', '4')];
   const cases: readonly (readonly [string, readonly Node[], Endpoint[], readonly string[]])[] = [
-    ['even', two, endpoints('a', 'a', 'b', 'b'), ['a>a', 'a>a', 'b>b', 'b>b']],
+    ['even', two, makeEndpoints('a', 'a', 'b', 'b'), ['a>a', 'a>a', 'b>b', 'b>b']],
     [
       'endpoints are lent to another zone',
       two,
-      endpoints('a', 'a', 'a', 'a', 'a', 'b'),
+      makeEndpoints('a', 'a', 'a', 'a', 'a', 'b'),
       ['a>a', 'a>a', 'a>a', 'a>b', 'a>b', 'b>b'],
     ],
-    ['a zone without endpoints', two, endpoints('a', 'a'), ['a>a', 'a>b']],
+    ['a zone without endpoints', two, makeEndpoints('a', 'a'), ['a>a', 'a>b']],
     [
       'a bigger zone',
       [makeNode('x', 'a', '6'), makeNode('y', 'b', '2')],
-      endpoints('a', 'a', 'b', 'b'),
+      makeEndpoints('a', 'a', 'b', 'b'),
       ['a>a', 'a>a', 'b>b', 'b>a'],
     ],
-    ['fewer endpoints than zones', two, endpoints('a'), ['a>']],
-    ['one zone only', [makeNode('x', 'a', '4')], endpoints('a', 'a'), ['a>', 'a>']],
-    ['a node without a zone', [...two, makeNode('z', '', '4')], endpoints('a', 'b'), ['a>', 'b>']],
-    ['an endpoint without a zone', two, endpoints('a', ''), ['a>', '>']],
-    ['too unfair', [makeNode('x', 'a', '9'), makeNode('y', 'b', '1')], endpoints('a', 'b'), ['a>', 'b>']],
+    ['fewer endpoints than zones', two, makeEndpoints('a'), ['a>']],
+    ['one zone only', [makeNode('x', 'a', '4')], makeEndpoints('a', 'a'), ['a>', 'a>']],
+    ['a node without a zone', [...two, makeNode('z', '', '4')], makeEndpoints('a', 'b'), ['a>', 'b>']],
+    ['an endpoint without a zone', two, makeEndpoints('a', ''), ['a>', '>']],
+    ['too unfair', [makeNode('x', 'a', '9'), makeNode('y', 'b', '1')], makeEndpoints('a', 'b'), ['a>', 'b>']],
     [
       'control planes do not count',
       [...two, makeNode('z', '', '4', { 'node-role.kubernetes.io/control-plane': '' })],
-      endpoints('a', 'b'),
+      makeEndpoints('a', 'b'),
       ['a>a', 'b>b'],
     ],
   ];
@@ -83,8 +83,8 @@ t.test('trafficDistribution prefers ready endpoints in the same zone, or on the 
     metadata: { name: 'web', namespace: 'default' },
     spec: { trafficDistribution },
   });
-  const [zoneAEndpoint, zoneBEndpoint] = endpoints('a', 'b');
-  const unready: Endpoint = { ...endpoints('a')[0], addresses: ['10.0.0.9'], conditions: { ready: false } };
+  const [zoneAEndpoint, zoneBEndpoint] = makeEndpoints('a', 'b');
+  const unready: Endpoint = { ...makeEndpoints('a')[0], addresses: ['10.0.0.9'], conditions: { ready: false } };
   const allEndpoints = [zoneAEndpoint, zoneBEndpoint, unready].flatMap((endpoint) => endpoint ?? []);
   t.strictSame(zoneHints(withHints(makeService('PreferClose'), allEndpoints, []).endpoints), ['a>a', 'b>b', 'a>']);
   t.strictSame(withHints(makeService('PreferSameNode'), allEndpoints, []).endpoints[1]?.hints, {

@@ -91,12 +91,12 @@ export function createComponentClients(
     for (const listener of listeners) listener(name, change);
   };
   const peers = new PerEntry(components, (name, address) => {
-    const hook = (change: ConnectionChange) => () => {
+    const createHook = (change: ConnectionChange) => () => {
       if (peers.get(name)?.client === client) notifyListeners(name, change);
     };
     // Report a connection timeout as `closed`, not `refused`, because the component may only be busy.
-    const onRefused = (_machine: unknown, isTimeout?: boolean) => hook(isTimeout ? 'closed' : 'refused')();
-    const hooks = { opened: hook('opened'), onClose: hook('closed'), onRefused };
+    const onRefused = (_machine: unknown, isTimeout?: boolean) => createHook(isTimeout ? 'closed' : 'refused')();
+    const hooks = { opened: createHook('opened'), onClose: createHook('closed'), onRefused };
     const client: WireClient = dialWire(context, { addresses: [address], tls, to: name, ...hooks });
     return { name, client, end: () => void client.close() };
   });

@@ -1,7 +1,7 @@
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { connectStore } from '@kubelab/store';
 import { parseInstanceName, portOf } from '@kubelab/topology';
-import { currentValueOf, derived, type MayChange, serveWire } from '@kubelab/wire';
+import { currentValueOf, mapLiveValue, type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, Identity, World } from '@kubelab/world';
 import { createComponentClients } from './calls.js';
 import { createApiProxy } from './http/api-proxy.adapter.js';
@@ -47,7 +47,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
   const store =
     isTestCluster === true
       ? undefined
-      : connectStore(context, { addresses: derived(config.components, etcdAddresses), tls });
+      : connectStore(context, { addresses: mapLiveValue(config.components, etcdAddresses), tls });
   const webServer = await serveWeb({
     secure: config.secureListen,
     plain: plainAddress(config.plainListen),

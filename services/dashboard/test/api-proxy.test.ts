@@ -35,9 +35,9 @@ async function listen(server: Server): Promise<Address> {
  * accepts connections and requests but does not respond.
  */
 async function startApiserver(t: Test, name: string, { certPem: cert, keyPem: key }: TlsMaterial) {
-  const state: { held?: () => void } = {};
+  const state: { onPausedRequest?: () => void } = {};
   const server = createSecureServer({ cert, key }, (request, response) => {
-    if (state.held !== undefined) return state.held();
+    if (state.onPausedRequest !== undefined) return state.onPausedRequest();
     if (request.url === '/?watch=true') response.write(name);
     else response.end(name);
   });
@@ -77,7 +77,7 @@ async function startProxy(t: Test) {
   const sendRequest = async () => (await get('/')).text();
   t.equal(await sendRequest(), 'first');
   /** Resolves when the first apiserver holds a request that it will never complete. */
-  const pauseFirst = () => new Promise<void>((resolve) => (firstServer.state.held = resolve));
+  const pauseFirst = () => new Promise<void>((resolve) => (firstServer.state.onPausedRequest = resolve));
   return { proxy, port, get, sendRequest, pauseFirst, apiservers, firstServer, secondServer };
 }
 
@@ -94,9 +94,9 @@ t.test('open requests to an unresponsive apiserver are aborted, and sent to anot
   );
   t.equal(upgraded.name, 'first');
   const watch = await get('/?watch=true');
-  const held = pauseFirst();
+  const requestReceived = pauseFirst();
   const pendingResponse = sendRequest();
-  await held;
+  await requestReceived;
   proxy.leave(firstServer.address);
   await upgraded.ended;
   await t.rejects(watch.text(), 'an interrupted watch fails instead of ending normally');

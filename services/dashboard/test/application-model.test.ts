@@ -6,11 +6,11 @@ import { activePodCuts, type PodCut } from '@kubelab/chaos';
 import { podFlows } from '@kubelab/history/pod-flows';
 import type { Connection, Hop } from '@kubelab/telemetry/connections';
 import t from 'tap';
-import { type Application, drawnRows, buildRows } from '../page/src/model/application.js';
+import { type Application, filterAndLimitRows, buildRows } from '../page/src/model/application.js';
 import type { Box } from '../page/src/model/boxes.js';
 import { buildChart, shapeOf } from '../page/src/model/chart.js';
 import { connectionRoutes } from '../page/src/model/connection-routes.js';
-import { fittedLayout, showsNodes } from '../page/src/model/layout.js';
+import { fitLayout, showsNodes } from '../page/src/model/layout.js';
 import { noMachine } from '../page/src/model/machine-layout.js';
 import { podLinksOf, podProblemsOf } from '../page/src/model/pod-traffic.js';
 import { unresolvedFailures } from '../page/src/model/recent-connections.js';
@@ -43,12 +43,12 @@ function buildApplication(services: number, replicas: number): Application {
   };
 }
 
-function draw(objects: Application, show?: readonly string[], room = frame) {
+function layOutChart(objects: Application, show?: readonly string[], room = frame) {
   const rows = buildRows(objects, show);
   const machineOf = ({ node }: PodCell) => (showsNodes(show) ? node : noMachine);
   const shapes = rows.map((row) => shapeOf(row, machineOf, show?.includes('containers') ?? false));
   const hasVisitors = rows.some(({ headers }) => headers.length > 0);
-  const { layout, scale } = fittedLayout(
+  const { layout, scale } = fitLayout(
     { names: componentNames, show, rows: shapes, hasVisitors, hasOtherNodes: false },
     room,
   );
@@ -69,8 +69,8 @@ t.test('Services with common pods share a row, and a filter and limits reduce th
     rows.map(({ headers, pods }) => `${headers.length} ${pods.length}`),
     ['2 2', '2 2', '0 2'],
   );
-  t.match(drawnRows(rows, 'App2-1'), { isCut: false, rows: [{ pods: [{ name: 'app2-1' }] }] });
-  t.match(drawnRows(buildRows(buildApplication(201, 0), undefined), ''), { isCut: true, rows: { length: 200 } });
+  t.match(filterAndLimitRows(rows, 'App2-1'), { isCut: false, rows: [{ pods: [{ name: 'app2-1' }] }] });
+  t.match(filterAndLimitRows(buildRows(buildApplication(201, 0), undefined), ''), { isCut: true, rows: { length: 200 } });
 });
 
 t.test("every pod gets a unique position inside its node's column and its Service's row", async (t) => {
@@ -81,7 +81,7 @@ t.test("every pod gets a unique position inside its node's column and its Servic
     buildApplication(1, 500),
   ])
     for (const room of [frame, { width: 356, height: 600 }]) {
-      const pods = [...draw(objects, undefined, room).pods.values()];
+      const pods = [...layOutChart(objects, undefined, room).pods.values()];
       t.equal(new Set(pods.map(({ x, y }) => `${x} ${y}`)).size, objects.pods.length);
       t.ok(
         pods.every(({ x, y, width, height, band, machine }) =>
@@ -92,20 +92,20 @@ t.test("every pod gets a unique position inside its node's column and its Servic
 });
 
 t.test('ten Services with 60 labelled pods fit on one screen', async (t) => {
-  const { layout, scale } = draw(buildApplication(10, 6), applicationParts);
+  const { layout, scale } = layOutChart(buildApplication(10, 6), applicationParts);
   t.ok(scale >= 0.95 && layout.height * scale <= frame.height + 1);
   t.ok(layout.bands.every(({ look }) => look === 'wide'));
 });
 
 t.test('pods show their names and states when there is enough space', async (t) => {
-  t.ok(draw(buildApplication(12, 3)).layout.bands.every(({ look }) => look === 'line'));
+  t.ok(layOutChart(buildApplication(12, 3)).layout.bands.every(({ look }) => look === 'line'));
 });
 
 t.test('pods in one line share the width of their node', async (t) => {
   const widthWith = (pods: number) =>
-    draw(buildApplication(10, pods), applicationParts).layout.bands[0]?.pod.width ?? 0;
+    layOutChart(buildApplication(10, pods), applicationParts).layout.bands[0]?.pod.width ?? 0;
   t.ok(widthWith(3) > widthWith(6));
-  const [band] = draw(buildApplication(10, 6), applicationParts).layout.bands;
+  const [band] = layOutChart(buildApplication(10, 6), applicationParts).layout.bands;
   t.ok(2 * widthWith(6) > 0.8 * (band?.machines[0]?.width ?? Number.NaN), 'two pods fill most of a node');
 });
 
@@ -134,7 +134,7 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
   const primary = { pod: 'default/app0-0', uid: '', node: 'node-1', addresses: [], listening: [] };
   const flows = podFlows([{ ...primary, timeMs: 0, periodMs: 2_000, flows: [replica(1, 0), replica(2, 1)] }]);
   const describeLinks = (cuts: PodCut[]) => [
-    ...podLinksOf(flows, cuts, draw(objects)).map(
+    ...podLinksOf(flows, cuts, layOutChart(objects)).map(
       ({ state, bytesPerSecond }) => `${state} ${bytesPerSecond}`,
     ),
     ...[...podProblemsOf(flows, cuts, [])].map(([key, { state }]) => `${key}: ${state}`),
@@ -155,7 +155,7 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
 });
 
 t.test('a scene with one pod draws it large, with its container', async (t) => {
-  const { layout, scale, pods } = draw(buildApplication(2, 3), ['pod/app1-0', 'containers']);
+  const { layout, scale, pods } = layOutChart(buildApplication(2, 3), ['pod/app1-0', 'containers']);
   t.strictSame(
     [scale, layout.places.size, layout.bands[0]?.look, ...pods.keys()],
     [2, 0, 'containers', 'default/app1-0'],
@@ -163,7 +163,7 @@ t.test('a scene with one pod draws it large, with its container', async (t) => {
 });
 
 t.test('on a phone, a scene has three nodes side by side and needs no scrolling', async (t) => {
-  const { layout, scale } = draw(buildApplication(1, 6), ['pods', 'services', 'kubelet', 'apiserver'], {
+  const { layout, scale } = layOutChart(buildApplication(1, 6), ['pods', 'services', 'kubelet', 'apiserver'], {
     width: 370,
     height: 240,
   });
@@ -182,7 +182,7 @@ const connectionDefaults = {
   reason: '',
 } as const;
 /** A proxy hop that tries the given backends in order. Only the last backend accepts the connection. */
-const hop = (role: Hop['role'], by: string, ...tried: string[]): Hop => ({
+const buildHop = (role: Hop['role'], by: string, ...tried: string[]): Hop => ({
   ...connectionDefaults,
   role,
   by,
@@ -198,14 +198,14 @@ const hop = (role: Hop['role'], by: string, ...tried: string[]): Hop => ({
   })),
 });
 const hops = [
-  hop('load-balancer', 'load-balancer-0', 'node-2'),
-  hop('kube-proxy', 'kube-proxy-2', 'app0-0', 'app0-2'),
+  buildHop('load-balancer', 'load-balancer-0', 'node-2'),
+  buildHop('kube-proxy', 'kube-proxy-2', 'app0-0', 'app0-2'),
 ] as const;
 const connection: Connection = { ...connectionDefaults, hops, questions: [], isUpdate: false };
 
 t.test('a connection is drawn through its visible hops, and a failed attempt stops at its pod', async (t) => {
   const stopsDrawn = (show: readonly string[]) => {
-    const chart = draw(buildApplication(1, 3), show);
+    const chart = layOutChart(buildApplication(1, 3), show);
     const boxes = [
       ['visitors', chart.layout.visitors],
       ['service', chart.heads[0]],
@@ -231,7 +231,7 @@ t.test('a connection is drawn through its visible hops, and a failed attempt sto
 t.test('a failed connection is unresolved until the client reaches every pod that it tried', async (t) => {
   const connectionTo = (...pods: string[]): Connection => ({
     ...connection,
-    hops: [hop('kube-proxy', 'kube-proxy-1', ...pods)],
+    hops: [buildHop('kube-proxy', 'kube-proxy-1', ...pods)],
   });
   const [refusedConnection, rerouted] = [{ ...connectionTo(), outcome: 'refused' } as const, connectionTo('a', 'b')];
   t.strictSame(unresolvedFailures([connectionTo('a'), refusedConnection]), [refusedConnection]);
@@ -249,7 +249,7 @@ t.test("load balancer and API endpoint hops count as messages on the topology's 
     bytes: 0,
     trace: undefined,
   } as const;
-  const countedMessages = [...hops, hop('endpoint', 'endpoint-0', 'apiserver-1')].flatMap((candidate) =>
+  const countedMessages = [...hops, buildHop('endpoint', 'endpoint-0', 'apiserver-1')].flatMap((candidate) =>
     feed.add({ ...message, from: candidate.by, to: candidate.attempts[0]?.name ?? '', hop: candidate }),
   );
   t.strictSame(
@@ -259,17 +259,17 @@ t.test("load balancer and API endpoint hops count as messages on the topology's 
 });
 
 t.test('connections have arrowheads, and are drawn around a node that is down', async (t) => {
-  const chart = draw(buildApplication(1, 3), applicationParts);
+  const chart = layOutChart(buildApplication(1, 3), applicationParts);
   // Each case lists the numbers of the node that is down, the kube-proxy and the target pod.
-  for (const [down, proxy, pod] of [
+  for (const [downNode, proxy, pod] of [
     [1, 2, 2],
     [2, 1, 2],
     [2, 3, 0],
   ]) {
-    const downMachines = chart.layout.machines.filter(({ name }) => name === `node-${down}`);
+    const downMachines = chart.layout.machines.filter(({ name }) => name === `node-${downNode}`);
     const through = [
-      hop('load-balancer', 'load-balancer-0', `node-${proxy}`),
-      hop('kube-proxy', `kube-proxy-${proxy}`, `app0-${pod}`),
+      buildHop('load-balancer', 'load-balancer-0', `node-${proxy}`),
+      buildHop('kube-proxy', `kube-proxy-${proxy}`, `app0-${pod}`),
     ] as const;
     const ways = connectionRoutes({ ...connection, hops: through }, { ...chart, downMachines });
     t.strictSame(

@@ -1,11 +1,11 @@
 import t from 'tap';
-import { mergeActivity, foldRepeats } from '../page/src/model/folding.js';
+import { mergeActivity, collapseRepeats } from '../page/src/model/folding.js';
 import type { ActivityEntry } from '../page/src/model/happening.js';
 import { endOfFirstBurst, ticksOf } from '../page/src/model/trace-axis.js';
 
 t.test('the activity feed merges repeated changes and pins a recent failure above them', async (t) => {
   const tick = (atMs: number): ActivityEntry => ({ atMs, name: 'You', text: 'changed tick', tone: 'accent' });
-  const changes = foldRepeats([tick(4_000), ...foldRepeats([tick(3_000), tick(2_000)])]);
+  const changes = collapseRepeats([tick(4_000), ...collapseRepeats([tick(3_000), tick(2_000)])]);
   t.strictSame(changes, [{ ...tick(4_000), count: 3 }]);
   const events: ActivityEntry[] = [{ atMs: 1_000, name: 'node-1', text: 'is down', tone: 'bad' }];
   const namesAt = (nowMs: number) => mergeActivity({ events, changes }, nowMs).map(({ name }) => name);

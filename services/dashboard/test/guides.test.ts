@@ -4,12 +4,12 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { hasExpectedResult } from '@kubelab/chaos';
 import { parseInstanceName } from '@kubelab/topology';
 import t from 'tap';
-import { directivesOf, parseChapter } from '../page/src/learn/model/chapter.js';
+import { parseDirectives, parseChapter } from '../page/src/learn/model/chapter.js';
 import { findDiagramPart, withPartNames } from '../page/src/learn/model/part-names.js';
 import { spareTimes } from '../page/src/model/spare-times.js';
 
-const folder = new URL('../../../../docs/course/', import.meta.url);
-const textOf = (file: string) => readFileSync(new URL(file, folder), 'utf8');
+const courseDir = new URL('../../../../docs/course/', import.meta.url);
+const textOf = (file: string) => readFileSync(new URL(file, courseDir), 'utf8');
 
 t.test('shown elements carry over to the next section; highlights and views do not', async (t) => {
   const { sections } = parseChapter(
@@ -28,17 +28,17 @@ t.test('shown elements carry over to the next section; highlights and views do n
 
 t.test('each chapter sets up the diagram, and names only known elements, views and buttons', async (t) => {
   // Chapters control the diagram with directives such as `<!-- show: pods; highlight: dns -->`. A directive
-  // must either match `fixed`, or be `show`, `add` or `highlight` with a list of diagram elements.
-  const fixed = /^(view \/(raft|incidents)|button (election|link)|show all)$/;
+  // must either match `knownDirectives`, or be `show`, `add` or `highlight` with a list of diagram elements.
+  const knownDirectives = /^(view \/(raft|incidents)|button (election|link)|show all)$/;
   const isDiagramPart = (word: string) =>
     /^((pod|service|node)(s|\/.+)|containers|client|kubelet)$/.test(word) ||
     parseInstanceName(`${word}-1`) !== undefined;
-  for (const file of readdirSync(folder).filter((name) => /^(\d|first)/.test(name))) {
+  for (const file of readdirSync(courseDir).filter((name) => /^(\d|first)/.test(name))) {
     const { sections } = parseChapter(file, textOf(file));
     t.ok(sections[0]?.stage.show, file);
     const unknown = sections
-      .flatMap(({ blocks }) => blocks.flatMap((block) => [...directivesOf(block)]))
-      .filter(([name, words]) => !fixed.test(`${name} ${words}`))
+      .flatMap(({ blocks }) => blocks.flatMap((block) => [...parseDirectives(block)]))
+      .filter(([name, words]) => !knownDirectives.test(`${name} ${words}`))
       .filter(([name, words]) => !/^(show|add|highlight)$/.test(name) || !words.every(isDiagramPart));
     t.strictSame(unknown, []);
   }

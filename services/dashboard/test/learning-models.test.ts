@@ -36,11 +36,11 @@ t.test('a routine lab step is collapsed only after it has passed', async (t) => 
   };
   const kill = { number: 2, state: 'passed', sentence: 'Kill.' };
   const checkRow = { number: 3, sentence: 'Check.' };
-  t.strictSame(rowsWith('running'), { visibleRows: [kill, { ...checkRow, state: 'running' }], folded: [] });
-  t.strictSame(rowsWith('passed'), { visibleRows: [kill], folded: [{ ...checkRow, state: 'passed' }] });
+  t.strictSame(rowsWith('running'), { visibleRows: [kill, { ...checkRow, state: 'running' }], collapsedRows: [] });
+  t.strictSame(rowsWith('passed'), { visibleRows: [kill], collapsedRows: [{ ...checkRow, state: 'passed' }] });
   t.strictSame(rowsWith('failed'), {
     visibleRows: [kill, { ...checkRow, state: 'failed', error: 'line 9: expect' }],
-    folded: [],
+    collapsedRows: [],
   });
 });
 

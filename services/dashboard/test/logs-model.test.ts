@@ -1,6 +1,6 @@
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
-import { applyViewChanges, grepOf, logsLink, parseLogViewState, plainTextOf } from '../page/src/logs/model/address.js';
+import { applyViewChanges, toSearchPattern, logsLink, parseLogViewState, plainTextOf } from '../page/src/logs/model/address.js';
 import { periodOf, addToHistogram } from '../page/src/logs/model/counts.js';
 import { LogReader } from '../page/src/logs/model/log-reader.js';
 import { formatLogLine, LogRows } from '../page/src/logs/model/rows.js';
@@ -28,8 +28,8 @@ t.test('the filter is stored in the URL; pod and component filters are mutually 
 
 t.test('search text is escaped, and not treated as a regular expression', async (t) => {
   const text = '[error] a.b\\(';
-  t.equal(grepOf(text), '(?i)\\[error\\] a\\.b\\\\\\(');
-  t.equal(plainTextOf(grepOf(text)), text);
+  t.equal(toSearchPattern(text), '(?i)\\[error\\] a\\.b\\\\\\(');
+  t.equal(plainTextOf(toSearchPattern(text)), text);
   t.strictSame(['', 'a', '(?i)a|b', '(?i)\\d'].map(plainTextOf), ['', undefined, undefined, undefined]);
 });
 

@@ -4,7 +4,7 @@ import {
   authorOf,
   buildBars,
   buildChangeRows,
-  historyText,
+  formatObjectYaml,
   indexAt,
   mergeChanges,
   searchChanges,
@@ -17,7 +17,7 @@ import {
   pathOf,
   searchKinds,
 } from '../page/src/objects/model/kinds.js';
-import { diffLines, fold } from '../page/src/objects/model/line-diff.js';
+import { diffLines, foldUnchanged } from '../page/src/objects/model/line-diff.js';
 import { findLines, LogLines, splitAtMatches } from '../page/src/objects/model/log-lines.js';
 import { countTreeNodes, type Owned, ownerTrees } from '../page/src/objects/model/owners.js';
 import {
@@ -193,12 +193,12 @@ t.test('a line diff contains both texts, and is as short as possible', async (t)
 
 t.test('unchanged lines are folded, except some around changes', async (t) => {
   const text = Array.from({ length: 20 }, (_, index) => `line ${index}`).join('\n');
-  const folded = fold(diffLines(text, text.replace('line 10', 'line ten')), 2);
+  const foldedLines = foldUnchanged(diffLines(text, text.replace('line 10', 'line ten')), 2);
   t.strictSame(
-    folded.map((line) => (line.kind === 'folded' ? line.lines : line.text)),
+    foldedLines.map((line) => (line.kind === 'folded' ? line.lines : line.text)),
     [8, 'line 8', 'line 9', 'line 10', 'line ten', 'line 11', 'line 12', 7],
   );
-  t.strictSame(fold(diffLines(text, text), 2), [{ kind: 'folded', lines: 20 }]);
+  t.strictSame(foldUnchanged(diffLines(text, text), 2), [{ kind: 'folded', lines: 20 }]);
 });
 
 const owned = (kind: string, name: string, ...owners: string[]): Owned => ({
@@ -280,7 +280,7 @@ t.test('log chunks are reassembled into a bounded list of lines without ANSI cod
     { number: 3, text: 'red' },
     { number: 4, text: 'four' },
   ]);
-  t.equal(log.dropped, 1);
+  t.equal(log.droppedCount, 1);
   log.push('09:04 rest');
   log.endStream();
   t.equal(log.lines().at(-1)?.text, 'rest');
@@ -324,9 +324,9 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
     ['2 web', '2 b', '3 web'],
   );
   const object = { kind: 'Pod', metadata: { name: 'a', resourceVersion: '1', managedFields: [] } };
-  t.equal(historyText(object, false), 'kind: Pod\nmetadata:\n  name: a\n');
-  t.match(historyText(object, true), 'resourceVersion');
-  t.equal(historyText(undefined, true), '');
+  t.equal(formatObjectYaml(object, false), 'kind: Pod\nmetadata:\n  name: a\n');
+  t.match(formatObjectYaml(object, true), 'resourceVersion');
+  t.equal(formatObjectYaml(undefined, true), '');
   const changes = [buildChange(1), buildChange(2), buildChange(10), buildChange(11), buildChange(12)];
   t.strictSame(
     buildBars(changes, 3).map(({ updated }) => updated),

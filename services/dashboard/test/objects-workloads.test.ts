@@ -58,7 +58,7 @@ t.test('pod requests: containers and sidecars, or the largest init container, pl
   t.strictSame([0, 512, 1536, 2 ** 30 * 12].map(bytesText), ['0', '512B', '1.5Ki', '12Gi']);
 });
 
-const deployment = (
+const buildDeployment = (
   spec: Partial<Deployment['spec']>,
   status: Deployment['status'],
   generation = 1,
@@ -76,7 +76,7 @@ const deployment = (
 });
 
 t.test('the progress of a rollout uses the checks of kubectl rollout status', async (t) => {
-  const full = {
+  const rolledOutStatus = {
     observedGeneration: 1,
     replicas: 3,
     updatedReplicas: 3,
@@ -84,18 +84,18 @@ t.test('the progress of a rollout uses the checks of kubectl rollout status', as
     availableReplicas: 3,
   };
   const cases: [Deployment, string, RegExp][] = [
-    [deployment({}, full), 'complete', /3 of 3/],
-    [deployment({}, full, 2), 'progressing', /has not seen/],
-    [deployment({}, { ...full, updatedReplicas: 1 }), 'progressing', /1 of 3 pods have the new/],
-    [deployment({}, { ...full, replicas: 4 }), 'progressing', /One old pod is pending/],
-    [deployment({}, { ...full, availableReplicas: 2 }), 'progressing', /2 of 3 new pods/],
-    [deployment({ paused: true }, { ...full, updatedReplicas: 1 }), 'paused', /Paused/],
-    [deployment({ replicas: 0 }, { observedGeneration: 1 }), 'complete', /Scaled to 0/],
+    [buildDeployment({}, rolledOutStatus), 'complete', /3 of 3/],
+    [buildDeployment({}, rolledOutStatus, 2), 'progressing', /has not seen/],
+    [buildDeployment({}, { ...rolledOutStatus, updatedReplicas: 1 }), 'progressing', /1 of 3 pods have the new/],
+    [buildDeployment({}, { ...rolledOutStatus, replicas: 4 }), 'progressing', /One old pod is pending/],
+    [buildDeployment({}, { ...rolledOutStatus, availableReplicas: 2 }), 'progressing', /2 of 3 new pods/],
+    [buildDeployment({ paused: true }, { ...rolledOutStatus, updatedReplicas: 1 }), 'paused', /Paused/],
+    [buildDeployment({ replicas: 0 }, { observedGeneration: 1 }), 'complete', /Scaled to 0/],
     [
-      deployment(
+      buildDeployment(
         {},
         {
-          ...full,
+          ...rolledOutStatus,
           conditions: [
             { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded', message: 'too late' },
           ],
@@ -171,7 +171,7 @@ t.test('revisions are shown side by side with their pods', async (t) => {
       'Running',
     );
   const groups = revisionGroups(
-    deploymentWorkload(deployment({}, undefined)),
+    deploymentWorkload(buildDeployment({}, undefined)),
     [buildReplicaSet('c', '3', 2), buildReplicaSet('a', '1', 0), buildReplicaSet('b', '2', 1)].map(replicaSetCard),
     podsByOwner([podOwnedBy('one', 'b'), podOwnedBy('two', 'c'), podOwnedBy('other', 'z')]),
   );

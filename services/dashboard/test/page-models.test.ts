@@ -4,8 +4,8 @@ import type { SpanRecord } from '@kubelab/telemetry';
 import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import t from 'tap';
 import { findBrokenLinks } from '../page/src/live/topology/broken-links.js';
-import { faultChoices, faultOf } from '../page/src/model/fault-fields.js';
-import { groupOf } from '../page/src/model/kinds.js';
+import { faultChoices, buildFault } from '../page/src/model/fault-fields.js';
+import { messageGroupOf } from '../page/src/model/kinds.js';
 import { Playback } from '../page/src/model/playback.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { linkKey, Rates } from '../page/src/model/rates.js';
@@ -54,7 +54,7 @@ t.test('messages are grouped by operation', async (t) => {
     'kubelet.exec': 'node',
     something: 'other',
   };
-  for (const [kind, group] of Object.entries(cases)) t.equal(groupOf(kind), group, kind);
+  for (const [kind, group] of Object.entries(cases)) t.equal(messageGroupOf(kind), group, kind);
 });
 
 t.test("RaftHistory returns each member's status at a given time", async (t) => {
@@ -192,19 +192,19 @@ t.test("the fault form's field values are converted to a fault", async (t) => {
     const fields = faultChoices.find((choice) => choice.kind === kind)?.fields ?? [];
     return Object.fromEntries(fields.map((field) => [field.name, field.initial]));
   };
-  t.strictSame(faultOf('kill', initial('kill')), { kind: 'kill', target: 'leader' });
-  t.strictSame(faultOf('pause', { ...initial('pause'), durationSeconds: '5' }), {
+  t.strictSame(buildFault('kill', initial('kill')), { kind: 'kill', target: 'leader' });
+  t.strictSame(buildFault('pause', { ...initial('pause'), durationSeconds: '5' }), {
     kind: 'pause',
     target: 'active scheduler',
     durationMs: 5_000,
   });
-  t.strictSame(faultOf('partition', { ...initial('partition'), oneWay: 'true' }), {
+  t.strictSame(buildFault('partition', { ...initial('partition'), oneWay: 'true' }), {
     kind: 'partition',
     groups: [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']],
     oneWay: true,
   });
   t.strictSame(
-    faultOf('link', {
+    buildFault('link', {
       ...initial('link'),
       lossPercent: '20',
       bandwidthKib: '64',
@@ -219,29 +219,29 @@ t.test("the fault form's field values are converted to a fault", async (t) => {
       messages: ['AppendEntries', 'watch pods'],
     },
   );
-  t.strictSame(faultOf('dns', { ...initial('dns'), names: 'db, web' }), {
+  t.strictSame(buildFault('dns', { ...initial('dns'), names: 'db, web' }), {
     kind: 'dns',
     target: 'dns',
     answer: 'none',
     names: ['db', 'web'],
   });
-  t.strictSame(faultOf('dns', { ...initial('dns'), answer: 'right', delayMs: '2000' }), {
+  t.strictSame(buildFault('dns', { ...initial('dns'), answer: 'right', delayMs: '2000' }), {
     kind: 'dns',
     target: 'dns',
     delayMs: 2_000,
   });
-  t.strictSame(faultOf('disk', initial('disk')), { kind: 'disk', target: 'etcd-raft-1', fsyncDelayMs: 200 });
-  t.strictSame(faultOf('disk', { ...initial('disk'), full: 'true' }), {
+  t.strictSame(buildFault('disk', initial('disk')), { kind: 'disk', target: 'etcd-raft-1', fsyncDelayMs: 200 });
+  t.strictSame(buildFault('disk', { ...initial('disk'), full: 'true' }), {
     kind: 'disk',
     target: 'etcd-raft-1',
     full: true,
   });
   t.strictSame(
-    faultOf('api', { effect: 'fail', code: '409', verbs: 'update, patch', user: ' ', count: '2' }),
+    buildFault('api', { effect: 'fail', code: '409', verbs: 'update, patch', user: ' ', count: '2' }),
     { kind: 'api', effect: 'fail', code: 409, verbs: ['update', 'patch'], count: 2 },
   );
-  t.strictSame(faultOf('clock', initial('clock')), { kind: 'clock', target: 'etcd-raft-1', skewMs: 10_000 });
-  t.strictSame(faultOf('podKill', initial('podKill')), { kind: 'podKill', namespace: 'default', count: 1 });
+  t.strictSame(buildFault('clock', initial('clock')), { kind: 'clock', target: 'etcd-raft-1', skewMs: 10_000 });
+  t.strictSame(buildFault('podKill', initial('podKill')), { kind: 'podKill', namespace: 'default', count: 1 });
 });
 
 t.test('a recorded status lists only changed components; the others stay the same', async (t) => {
@@ -278,14 +278,14 @@ t.test('a recorded status lists only changed components; the others stay the sam
   const roles = (timeMs: number) => playback.raft.membersAt(timeMs).map((moment) => moment.status?.role);
   t.strictSame(roles(4), ['leader', 'follower'], 'an unlisted member keeps its role');
   t.strictSame(roles(5), [undefined, 'follower'], 'a stopped member has no role');
-  t.equal(playback.endOf('reader-1'), 'client');
+  t.equal(playback.diagramNameOf('reader-1'), 'client');
   const leads = (name: string, state: string) => ({ ...status(name, state), role: 'leader' });
   const entries = [
     { t: 1, status: [leads('a', 'running')] },
     { t: 5, status: [leads('a', 'stopped'), leads('b', 'running')] },
   ];
   const failover = new Playback({ ...playback.recording, entries });
-  t.strictSame([failover.elected(2), failover.elected(6)], [['a'], ['b']], 'a stopped member does not lead');
+  t.strictSame([failover.leadersAt(2), failover.leadersAt(6)], [['a'], ['b']], 'a stopped member does not lead');
 });
 
 t.test('a recording can be viewed at any moment', async (t) => {
@@ -330,17 +330,17 @@ t.test('a recording can be viewed at any moment', async (t) => {
   });
   t.equal(playback.lengthMs, 50);
   t.strictSame(
-    playback.flows(0, 30),
+    playback.flowsBetween(0, 30),
     [
       { from: 'a', to: 'b', kind: 'GET', messages: 2, bytes: 14 },
       { from: 'client', to: 'b', kind: 'GET', messages: 1, bytes: 7 },
     ],
     'a message that both ends report counts once',
   );
-  t.strictSame(playback.flows(10, 11), [], 'from exclusive');
-  t.strictSame(playback.faults(19), []);
-  t.equal(playback.faults(25)[0]?.state, 'active');
-  t.equal(playback.faults(45)[0]?.state, 'healed');
+  t.strictSame(playback.flowsBetween(10, 11), [], 'from exclusive');
+  t.strictSame(playback.faultsAt(19), []);
+  t.equal(playback.faultsAt(25)[0]?.state, 'active');
+  t.equal(playback.faultsAt(45)[0]?.state, 'healed');
   t.equal(playback.raft.membersAt(playback.wallClockMs(16))[0]?.status?.role, 'leader');
   t.strictSame(playback.notes, [{ t: 50, text: 'over' }]);
 });

@@ -19,7 +19,7 @@ const follower: RaftMemberStatus = {
  * Builds the history of a follower with a 1.5 s election timeout. Each report is [report time, time left on
  * the timer].
  */
-function historyOf(...reports: (readonly [atMs: number, leftMs: number])[]): RaftHistory {
+function buildHistory(...reports: (readonly [atMs: number, leftMs: number])[]): RaftHistory {
   const history = new RaftHistory();
   for (const [atMs, leftMs] of reports)
     history.add(atMs, name, { ...follower, electionTimer: { timeoutMs: 1_500, leftMs } });
@@ -27,7 +27,7 @@ function historyOf(...reports: (readonly [atMs: number, leftMs: number])[]): Raf
 }
 
 t.test('the election timer counts down between reports and resets at a heartbeat', async (t) => {
-  const history = historyOf([1_000, 1_400], [1_200, 1_450]);
+  const history = buildHistory([1_000, 1_400], [1_200, 1_450]);
   const remainingMs = [999, 1_000, 1_149, 1_150, 1_200, 2_000, 2_680].map((ms) => history.timerAt(name, ms)?.leftMs);
   t.strictSame(remainingMs, [undefined, 1_400, 1_251, 1_500, 1_450, 650, 0]);
   t.equal(history.timerAt(name, 3_000), undefined, 'an old report is ignored');
@@ -35,7 +35,7 @@ t.test('the election timer counts down between reports and resets at a heartbeat
 
 t.test('a leader or an unresponsive member has no election timer', async (t) => {
   for (const status of [undefined, { ...follower, role: 'leader' }]) {
-    const history = historyOf([1_000, 1_400]);
+    const history = buildHistory([1_000, 1_400]);
     history.add(1_200, name, status);
     t.equal(history.timerAt(name, 1_100)?.leftMs, 1_300);
     t.equal(history.timerAt(name, 1_200), undefined);
@@ -43,7 +43,7 @@ t.test('a leader or an unresponsive member has no election timer', async (t) => 
 });
 
 t.test('a report that differs only in its timer adds no step to the time line', async (t) => {
-  const history = historyOf([1_000, 1_400], [1_200, 1_450], [1_400, 1_250]);
+  const history = buildHistory([1_000, 1_400], [1_200, 1_450], [1_400, 1_250]);
   history.add(1_600, name, { ...follower, lastIndex: 10 });
   t.equal(history.adjacentChangeMs(1_000, 1), 1_600);
 });

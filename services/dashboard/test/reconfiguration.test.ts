@@ -9,7 +9,7 @@ import t from 'tap';
 import { buildCard } from '../page/src/model/cards.js';
 import { withPresentNames } from '../page/src/model/fault-fields.js';
 import { ActivityLog } from '../page/src/model/happenings.js';
-import { fittedLayout } from '../page/src/model/layout.js';
+import { fitLayout } from '../page/src/model/layout.js';
 import { quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { foreignNodesOf, nodeCard, nodeFacts } from '../page/src/objects/model/nodes.js';
@@ -97,7 +97,7 @@ t.test('a node with an external kubelet gets a topology box that shows its zone 
   };
   const names = ['apiserver-0', 'node-3'];
   const foreignNodes = foreignNodesOf([buildNodeCard('node-3'), buildNodeCard('real'), buildNodeCard('h', { type: 'hollow' })], names);
-  const { layout } = fittedLayout(
+  const { layout } = fitLayout(
     { names, foreignNodes, rows: [], hasOtherNodes: true },
     { width: 1_000, height: 600 },
   );

@@ -5,7 +5,7 @@ const admin = { commonName: 'kubernetes-admin', organizations: ['system:masters'
 
 function worldAt(startMs: number) {
   let nowMs = startMs;
-  let drawn = 0;
+  let randomCalls = 0;
   return {
     advanceTime: (ms: number) => {
       nowMs += ms;
@@ -15,8 +15,8 @@ function worldAt(startMs: number) {
       next: () => 0,
       int: () => 0,
       bytes: (length: number) => {
-        drawn += 1;
-        return new Uint8Array(length).fill(drawn);
+        randomCalls += 1;
+        return new Uint8Array(length).fill(randomCalls);
       },
       uuid: () => '',
       id: () => '',
@@ -50,8 +50,8 @@ t.test('a session survives a restart, but not expiry, tampering or a key change'
   t.strictSame(later.verifySession(sealed), admin);
   t.equal(createSessions(world, 'another').verifySession(sealed), undefined);
   const [payload = '', signature = ''] = sealed.split('.');
-  const forged = JSON.stringify({ ...admin, commonName: 'somebody', untilMs: 1e15 });
-  t.equal(later.verifySession(`${Buffer.from(forged).toString('base64url')}.${signature}`), undefined);
+  const forgedPayload = JSON.stringify({ ...admin, commonName: 'somebody', untilMs: 1e15 });
+  t.equal(later.verifySession(`${Buffer.from(forgedPayload).toString('base64url')}.${signature}`), undefined);
   t.equal(later.verifySession(`${payload}.`), undefined);
   t.equal(later.verifySession('nonsense'), undefined);
   world.advanceTime(12 * 3_600_000);

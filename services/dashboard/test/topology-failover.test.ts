@@ -7,7 +7,7 @@ import t from 'tap';
 import { buildCard } from '../page/src/model/cards.js';
 import { ActivityLog, incidentOf } from '../page/src/model/happenings.js';
 import { PodMoves } from '../page/src/model/pod-places.js';
-import { findingsOf } from '../page/src/objects/model/pod-findings.js';
+import { diagnosePod } from '../page/src/objects/model/pod-findings.js';
 import { type PodCell, podCell } from '../page/src/objects/model/pods.js';
 
 type State = 'running' | 'starting' | 'silent' | 'down';
@@ -61,11 +61,11 @@ t.test('a member that is cut off is reported, and the loser of an election is no
     leader: 'm0',
   }));
   const preCandidate = { name: 'm2', role: 'preCandidate', term: 2, leader: '' };
-  const following = { ...preCandidate, role: 'follower', leader: 'm0' };
+  const follower = { ...preCandidate, role: 'follower', leader: 'm0' };
   activity.raft([...majority, preCandidate], 0);
-  activity.raft([following], 200);
+  activity.raft([follower], 200);
   for (const atMs of [1_000, 2_000, 3_000]) activity.raft([preCandidate], atMs);
-  activity.raft([following], 4_000);
+  activity.raft([follower], 4_000);
   t.strictSame(linesOf(activity), ['1000 m2 is cut off from the leader', '4000 m2 has a leader again']);
 });
 
@@ -130,8 +130,8 @@ t.test("a card shows its component's status, and a stale leader is not shown as 
     statusText: 'runs pods',
   });
   t.match(buildCard('node-1', snapshot('node-1', 'starting', 'serving'), []), { statusText: 'not ready' });
-  const hosted = { ...snapshot('scheduler-2', 'running', 'standby'), program: 'kube-scheduler' };
-  t.match(buildCard('scheduler-2', hosted, []), { statusText: 'standby · kube-scheduler' });
+  const customScheduler = { ...snapshot('scheduler-2', 'running', 'standby'), program: 'kube-scheduler' };
+  t.match(buildCard('scheduler-2', customScheduler, []), { statusText: 'standby · kube-scheduler' });
 });
 
 function buildPod(name: string, nodeName: string, options: { uid?: string; deleted?: true } = {}): PodCell {
@@ -189,7 +189,7 @@ t.test('a failing pod is explained by its most severe reason', async (t) => {
     status: Pod['status'],
     ...events: { reason: string; message: string; count: number }[]
   ) => {
-    const [finding] = findingsOf({ metadata: {}, spec: { nodeName: 'node-1' }, status } as Pod, events);
+    const [finding] = diagnosePod({ metadata: {}, spec: { nodeName: 'node-1' }, status } as Pod, events);
     return `${finding?.tone} ${finding?.title}: ${finding?.text}`;
   };
   const main = { name: 'main', image: '', imageID: '', ready: false, restartCount: 0 };

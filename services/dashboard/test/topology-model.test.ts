@@ -4,7 +4,7 @@
 import { instancesOf, type Topology } from '@kubelab/topology';
 import t from 'tap';
 import type { Box, Placed, Size } from '../page/src/model/boxes.js';
-import { fittedLayout, type Layout } from '../page/src/model/layout.js';
+import { fitLayout, type Layout } from '../page/src/model/layout.js';
 import { plannedLinks, type Route, routeOf } from '../page/src/model/routes.js';
 import { moveAlong, trackOf } from '../page/src/model/track.js';
 
@@ -36,10 +36,10 @@ const frames = {
   half: { width: 520, height: 530 },
   phone: { width: 356, height: 600 },
 };
-const fitted = (names: readonly string[], frame: Size) =>
-  fittedLayout({ names, rows: [], hasOtherNodes: false }, frame);
+const layoutFor = (names: readonly string[], frame: Size) =>
+  fitLayout({ names, rows: [], hasOtherNodes: false }, frame);
 const layouts = clusters.flatMap((names) =>
-  Object.values(frames).map((frame) => fitted(names, frame).layout),
+  Object.values(frames).map((frame) => layoutFor(names, frame).layout),
 );
 
 function overlap(a: Box, b: Box): boolean {
@@ -49,7 +49,7 @@ function overlap(a: Box, b: Box): boolean {
 t.test("component cards do not overlap and fit within the frame's width", async (t) => {
   for (const names of clusters)
     for (const frame of Object.values(frames)) {
-      const { layout, scale } = fitted(names, frame);
+      const { layout, scale } = layoutFor(names, frame);
       const cards = [...layout.places.values()];
       t.strictSame([...layout.places.keys()].sort(), ['client', ...names].sort());
       const overlappingCards = cards.filter((a) => cards.some((b) => a !== b && overlap(a, b)));
@@ -63,21 +63,21 @@ t.test("component cards do not overlap and fit within the frame's width", async 
 t.test('the default clusters need no scrolling, and have their full size on a projector', async (t) => {
   for (const names of [processes, composeCluster]) {
     for (const frame of Object.values(frames)) {
-      const { layout, scale } = fitted(names, frame);
+      const { layout, scale } = layoutFor(names, frame);
       t.ok(layout.height * scale <= frame.height + 1, `${frame.width} pixels wide`);
     }
-    t.ok(fitted(names, frames.projector).scale >= 1);
+    t.ok(layoutFor(names, frames.projector).scale >= 1);
   }
 });
 
 t.test('the wide layout is kept when a side panel narrows the frame', async (t) => {
-  const { places } = fitted(processes, { ...frames.projector, width: 742 }).layout;
+  const { places } = layoutFor(processes, { ...frames.projector, width: 742 }).layout;
   t.ok((places.get('client')?.y ?? Number.NaN) < (places.get('apiserver-0')?.y ?? 0));
 });
 
 t.test('a cloud-controller-manager is drawn in a machine only if it runs on one', async (t) => {
   const machinesOf = (names: readonly string[], name: string) => {
-    const { places, machines } = fitted(names, frames.projector).layout;
+    const { places, machines } = layoutFor(names, frames.projector).layout;
     const place = places.get(name);
     return machines.filter((box) => place !== undefined && overlap(box, place)).map((box) => box.name);
   };
@@ -118,17 +118,17 @@ t.test('a link connects its two cards without crossing another card', async (t) 
     const wrong = linksOf(layout).flatMap(([a, b]) => {
       const { points } = trackOf(routeOf(a, b, layout));
       const joins = touches(a, points.slice(0, 1), 1) && touches(b, points.slice(-1), 1);
-      const hiding = [...layout.places.values()].filter((place) => touches(place, points, -1));
-      return joins && hiding.length === 0
+      const crossedCards = [...layout.places.values()].filter((place) => touches(place, points, -1));
+      return joins && crossedCards.length === 0
         ? []
-        : [`${a.name} to ${b.name}: ${hiding.map(({ name }) => name)}`];
+        : [`${a.name} to ${b.name}: ${crossedCards.map(({ name }) => name)}`];
     });
     t.strictSame(wrong, []);
   }
 });
 
 t.test("each client's link attaches to the apiserver card at a different point", async (t) => {
-  const { layout } = fitted(composeCluster, frames.projector);
+  const { layout } = layoutFor(composeCluster, frames.projector);
   const ports = linksOf(layout)
     .filter(([a, b]) => a.name === 'apiserver-0' && b.zone !== 'store')
     .map(([a, b]) => Math.round((routeOf(a, b, layout)[0]?.x ?? 0) / 4));

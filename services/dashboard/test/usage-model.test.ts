@@ -65,7 +65,7 @@ t.test('there is a chart for each measured metric, and a gap has no value', asyn
   const labelsAt = (point: number) =>
     charts.map((chart) => valuesAt(chart, point).map(({ line }) => line.label));
   t.strictSame(
-    charts.map(({ figure }) => figure),
+    charts.map(({ metric }) => metric),
     ['cpu', 'sent'],
   );
   t.strictSame(

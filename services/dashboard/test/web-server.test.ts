@@ -13,9 +13,9 @@ import { createSessions } from '../src/sessions.js';
 
 const host = '127.0.0.1';
 const admin: Identity = { commonName: 'kubernetes-admin', organizations: ['kubelab:operators'] };
-const html = 'text/html,application/xhtml+xml,*/*;q=0.8';
+const browserAccept = 'text/html,application/xhtml+xml,*/*;q=0.8';
 
-async function freePort(): Promise<number> {
+async function findFreePort(): Promise<number> {
   const server = createServer().listen(0, host);
   await once(server, 'listening');
   const address = server.address();
@@ -36,7 +36,7 @@ async function startWebServer() {
     immutable: false,
     bytes: { identity: Buffer.from('<title>kubelab</title>') },
   };
-  const [secure, plain] = [await freePort(), await freePort()];
+  const [secure, plain] = [await findFreePort(), await findFreePort()];
   const webServer = await serveWeb({
     secure: { host, port: secure },
     plain: { host, port: plain },
@@ -87,7 +87,7 @@ t.test(
   'a browser that opens a sign-in link gets the dashboard and a bearer session, but no cookie',
   async (t) => {
     const token = mint();
-    const opened = await fetch(`${origin}/login?token=${token}`, { headers: { accept: html } });
+    const opened = await fetch(`${origin}/login?token=${token}`, { headers: { accept: browserAccept } });
     t.strictSame([opened.status, opened.headers.get('set-cookie')], [200, null]);
     t.match(await opened.text(), '<title>kubelab</title>');
     const login = await signIn(token);
@@ -98,7 +98,7 @@ t.test(
     });
     t.equal((await getSession({})).status, 401);
     t.equal((await signIn(token)).status, 403, 'the link works once');
-    const reusedLinkResponse = await fetch(`${origin}/login?token=${token}`, { headers: { accept: html } });
+    const reusedLinkResponse = await fetch(`${origin}/login?token=${token}`, { headers: { accept: browserAccept } });
     t.match([reusedLinkResponse.status, await reusedLinkResponse.text()], [403, /This link has already been used/]);
     for (const body of ['', '{', 'null', '{"token":{}}']) {
       const malformed = await fetch(`${origin}/dashboard/login`, {

@@ -13,11 +13,11 @@ function query(name: string, type: string): string {
   const labels = name.replaceAll('ZONE', 'cluster.local').split('.');
   const answer = answerQuestion(objects, 'cluster.local', { labels, type });
   if (answer.kind === 'noData' || answer.kind === 'noName' || answer.kind === 'outside') return answer.kind;
-  const extraLines = answer.kind === 'alias' ? [`-> ${answer.target}`] : answer.additionals.map(format);
-  return [...answer.answers.map(format), ...extraLines.map((line) => `+ ${line}`)].join('\n');
+  const extraLines = answer.kind === 'alias' ? [`-> ${answer.target}`] : answer.additionals.map(formatRecord);
+  return [...answer.answers.map(formatRecord), ...extraLines.map((line) => `+ ${line}`)].join('\n');
 }
 
-function format(record: ResourceRecord): string {
+function formatRecord(record: ResourceRecord): string {
   if (record.type === 'SRV') {
     const { priority, weight, port, target } = record.data;
     return `SRV ${priority} ${weight} ${port} ${short(target)}`;

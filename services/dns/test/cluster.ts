@@ -45,7 +45,7 @@ export function slice(
   };
 }
 
-const http = { name: 'http', port: 80, protocol: 'TCP' };
+const httpPort = { name: 'http', port: 80, protocol: 'TCP' };
 
 /** A Service of each kind in the namespace `shop`. */
 export const shop: Cluster = {
@@ -55,15 +55,15 @@ export const shop: Cluster = {
     service('web', {
       clusterIP: '10.96.0.20',
       clusterIPs: ['10.96.0.20'],
-      ports: [http, { name: 'dns', port: 53, protocol: 'UDP' }],
+      ports: [httpPort, { name: 'dns', port: 53, protocol: 'UDP' }],
     }),
     service('plain', { clusterIP: '10.96.0.21', ports: [{ port: 80, protocol: 'TCP' }] }),
-    service('dual', { clusterIP: '10.96.0.22', clusterIPs: ['10.96.0.22', 'fd00::22'], ports: [http] }),
-    service('db', { clusterIP: 'None', clusterIPs: ['None'], ports: [http] }),
+    service('dual', { clusterIP: '10.96.0.22', clusterIPs: ['10.96.0.22', 'fd00::22'], ports: [httpPort] }),
+    service('db', { clusterIP: 'None', clusterIPs: ['None'], ports: [httpPort] }),
     service('portless', { clusterIP: 'None' }),
     service('named', { clusterIP: 'None' }),
-    service('six', { clusterIP: 'None', ports: [http] }),
-    service('starting', { clusterIP: 'None', ports: [http] }),
+    service('six', { clusterIP: 'None', ports: [httpPort] }),
+    service('starting', { clusterIP: 'None', ports: [httpPort] }),
     service('out', { type: 'ExternalName', externalName: 'DB.example.com.' }),
     service('in', { type: 'ExternalName', externalName: 'web.shop.svc.cluster.local' }),
     service('lost', { type: 'ExternalName', externalName: 'gone.shop.svc.cluster.local' }),

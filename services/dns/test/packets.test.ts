@@ -129,9 +129,9 @@ t.test('repeated names decode correctly after name compression', async (t) => {
 });
 
 t.test('non-requests are ignored, and malformed or unsupported requests get an error code', async (t) => {
-  const good = encodeQuery('a.b');
+  const validQuery = encodeQuery('a.b');
   const withUint16 = (index: number, value: number) => {
-    const copy = Buffer.from(good);
+    const copy = Buffer.from(validQuery);
     copy.writeUInt16BE(value, index);
     return copy;
   };
@@ -143,8 +143,8 @@ t.test('non-requests are ignored, and malformed or unsupported requests get an e
   t.match(readQuery(withUint16(6, 0xffff)), expectedError(rcodes.formatError), 'answers');
   t.match(readQuery(withUint16(10, 0xffff)), expectedError(rcodes.formatError), 'many additional records');
   t.match(readQuery(withUint16(12, 0xc00c)), expectedError(rcodes.formatError), 'a name that points to itself');
-  t.match(readQuery(good.subarray(0, -1)), expectedError(rcodes.formatError), 'an incomplete question');
-  t.match(readQuery(withUint16(good.length - 2, 3)), expectedError(rcodes.refused), 'the class CHAOS');
+  t.match(readQuery(validQuery.subarray(0, -1)), expectedError(rcodes.formatError), 'an incomplete question');
+  t.match(readQuery(withUint16(validQuery.length - 2, 3)), expectedError(rcodes.refused), 'the class CHAOS');
   const error = decode(writeError({ id: 7, flags: 0, rcode: rcodes.formatError }));
   t.match(error, { id: 7, flag_qr: true, rcode: 'FORMERR', questions: { length: 0 } });
 });

@@ -47,7 +47,7 @@ class FakeApi {
   readonly services = { get: () => this.service };
   readonly slices = {
     get: (key: string) => this.slicesByName.get(key.split('/')[1] ?? ''),
-    handle: ({ changed }: InformerHandlers<EndpointSlice>) =>
+    addHandlers: ({ changed }: InformerHandlers<EndpointSlice>) =>
       void this.#handlers.push((slice) => changed?.(slice, undefined, undefined)),
   };
 
@@ -76,10 +76,10 @@ const advanceTime = (ms: number) => simulation.run({ untilMs: simulation.nowMs +
 async function startBoth(api = new FakeApi()) {
   const exitCallbacks = new Map<string, () => void>();
   const silent = new Set<string>();
-  const watch: WatchProcess = ({ to, ended = () => {} }) => {
-    exitCallbacks.set(to, ended);
+  const watch: WatchProcess = ({ to, onExit = () => {} }) => {
+    exitCallbacks.set(to, onExit);
     return {
-      endedAtMs: 0,
+      exitedAtMs: 0,
       hasResponded: true,
       get isConnected() {
         return !silent.has(to);
@@ -139,7 +139,7 @@ t.test('a running server that is wrongly reported as exited ends up ready again'
 t.test('an unresponsive server is removed, but is not removed again after it adds itself back', async (t) => {
   const { api, servers, silent } = await startBoth();
   const written: unknown[] = [];
-  api.slices.handle({ changed: ({ endpoints }) => written.push(endpoints?.[0]?.conditions?.ready) });
+  api.slices.addHandlers({ changed: ({ endpoints }) => written.push(endpoints?.[0]?.conditions?.ready) });
   silent.add('dns-1');
   await advanceTime(60_000);
   t.strictSame(api.readyServers(), ['dns-0', 'dns-1']);

@@ -10,7 +10,7 @@ import { NetworkExchange } from '../src/forward/exchange.adapter.js';
 import { Forwarder } from '../src/forward/forwarder.js';
 import { listenForQueries } from '../src/server/listener.adapter.js';
 import { Responder } from '../src/server/responder.js';
-import { FrameDecoder, framed } from '../src/wire/frames.js';
+import { FrameDecoder, encodeFrame } from '../src/wire/frames.js';
 import type { ClusterObjects } from '../src/zone/objects.js';
 import { createClusterObjects, service, shop, slice } from './cluster.js';
 import { startUpstream } from './upstream.js';
@@ -58,8 +58,8 @@ async function startServer(
 
 /** Encodes a DNS query. `ZONE` in the name stands for `cluster.local`. */
 function query(name: string, type: RecordType = 'A', id = 1): Buffer {
-  const full = name.replace('ZONE', 'cluster.local');
-  return encode({ type: 'query', id, flags: RECURSION_DESIRED, questions: [{ type, name: full }] });
+  const fullName = name.replace('ZONE', 'cluster.local');
+  return encode({ type: 'query', id, flags: RECURSION_DESIRED, questions: [{ type, name: fullName }] });
 }
 
 function queryUdp({ host, port }: Address, message: Buffer): Promise<DecodedPacket> {
@@ -81,26 +81,26 @@ function queryTcp(
   return new Promise((resolve, reject) => {
     const answers: DecodedPacket[] = [];
     const socket = connect({ host, port });
-    const frames = new FrameDecoder((answer) => {
+    const decoder = new FrameDecoder((answer) => {
       answers.push(decode(answer));
       if (answers.length === messages.length) socket.end(() => resolve(answers));
     });
-    socket.on('data', (data) => frames.add(data));
+    socket.on('data', (data) => decoder.add(data));
     socket.once('error', reject);
-    const bytes = Buffer.concat(messages.map(framed));
+    const bytes = Buffer.concat(messages.map(encodeFrame));
     socket.write(bytes.subarray(0, splitAt));
     world.timers.setTimeout(() => socket.write(bytes.subarray(splitAt)), splitAt === 0 ? 0 : 20);
   });
 }
 
-const dataOf = ({ answers = [] }: DecodedPacket) =>
+const answerDataOf = ({ answers = [] }: DecodedPacket) =>
   answers.map((record) => ('data' in record ? record.data : undefined));
 
 t.test('cluster names are resolved over UDP and TCP', async (t) => {
   const { address, telemetry } = await startServer(t);
   const answer = await queryUdp(address, query('web.shop.svc.ZONE'));
   t.match(answer, { id: 1, flag_aa: true, rcode: 'NOERROR' });
-  t.strictSame(dataOf(answer), ['10.96.0.20']);
+  t.strictSame(answerDataOf(answer), ['10.96.0.20']);
   const unknownNameResponse = await queryUdp(address, query('webb.shop.svc.ZONE'));
   t.match(unknownNameResponse, { rcode: 'NXDOMAIN', answers: { length: 0 }, authorities: [{ type: 'SOA', ttl: 5 }] });
   const aaaaResponse = await queryUdp(address, query('web.shop.svc.ZONE', 'AAAA'));
@@ -112,7 +112,7 @@ t.test('cluster names are resolved over UDP and TCP', async (t) => {
   t.equal(telemetry.messages.recent().at(-1)?.key, 'web.shop.svc.cluster.local NODATA');
   const pipelined = [query('web.shop.svc.ZONE', 'A', 1), query('kube-dns.kube-system.svc.ZONE', 'A', 2)];
   const tcpResponses = await queryTcp(address, pipelined, 5);
-  t.strictSame(tcpResponses.flatMap(dataOf), ['10.96.0.20', '10.96.0.10'], 'two pipelined queries, sent in pieces');
+  t.strictSame(tcpResponses.flatMap(answerDataOf), ['10.96.0.20', '10.96.0.10'], 'two pipelined queries, sent in pieces');
   t.match(telemetry.messages.recent()[0], {
     from: 'client',
     to: 'dns-0',
@@ -128,7 +128,7 @@ t.test('a long DNS response is complete over TCP, and rotates its addresses', as
   t.match(await queryUdp(address, message), { flag_tc: true });
   const answers = await queryTcp(address, Array<Buffer>(8).fill(message));
   for (const answer of answers) t.equal(answer.answers?.length, 100);
-  t.ok(new Set(answers.map((answer) => dataOf(answer)[0])).size > 1);
+  t.ok(new Set(answers.map((answer) => answerDataOf(answer)[0])).size > 1);
 });
 
 t.test('before objects are loaded, cluster names fail and other names are resolved', async (t) => {
@@ -136,7 +136,7 @@ t.test('before objects are loaded, cluster names fail and other names are resolv
   const { address } = await startServer(t, [upstream.address], () => undefined);
   t.match(await queryUdp(address, query('web.shop.svc.ZONE')), { rcode: 'SERVFAIL' });
   t.match(await queryUdp(address, query('20.0.96.10.in-addr.arpa', 'PTR')), { rcode: 'SERVFAIL' });
-  t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
+  t.strictSame(answerDataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
 });
 
 t.test('zone transfers are refused, and the DNSSEC OK flag is echoed', async (t) => {
@@ -154,34 +154,34 @@ t.test('external names are forwarded and cached, and cluster names are never for
   const { address } = await startServer(t, [upstream.address]);
   const answer = await queryUdp(address, query('Example.com', 'A', 9));
   t.match(answer, { id: 9, questions: [{ name: 'Example.com' }], answers: [{ data: '192.0.2.7' }] });
-  t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
+  t.strictSame(answerDataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
   t.match(await queryUdp(address, query('nothing.example.com')), { rcode: 'NXDOMAIN' });
   await queryUdp(address, query('example.com.shop.svc.ZONE'));
   t.strictSame(upstream.queries, ['example.com A', 'nothing.example.com A']);
-  const external = await queryUdp(address, query('out.shop.svc.ZONE'));
-  t.strictSame(dataOf(external), ['db.example.com', '192.0.2.8'], 'an ExternalName is resolved upstream');
+  const aliasResponse = await queryUdp(address, query('out.shop.svc.ZONE'));
+  t.strictSame(answerDataOf(aliasResponse), ['db.example.com', '192.0.2.8'], 'an ExternalName is resolved upstream');
 });
 
 t.test('forwarding handles upstream servers that send forged, refused or damaged responses', async (t) => {
-  const forged = await startUpstream(t, { 'example.com': '192.0.2.7' }, { wrongFirst: true });
-  const { address } = await startServer(t, [forged.address]);
-  t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
+  const forgingUpstream = await startUpstream(t, { 'example.com': '192.0.2.7' }, { wrongFirst: true });
+  const { address } = await startServer(t, [forgingUpstream.address]);
+  t.strictSame(answerDataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
   const refusing = await startUpstream(t, {}, { rcode: 5 });
-  const serverWithFallback = await startServer(t, [refusing.address, forged.address]);
+  const serverWithFallback = await startServer(t, [refusing.address, forgingUpstream.address]);
   t.strictSame(
-    dataOf(await queryUdp(serverWithFallback.address, query('example.com'))),
+    answerDataOf(await queryUdp(serverWithFallback.address, query('example.com'))),
     ['192.0.2.7'],
     'the next upstream server is asked',
   );
   const withoutFallback = await startServer(t, [refusing.address]);
   t.match(await queryUdp(withoutFallback.address, query('example.com')), { rcode: 'SERVFAIL' });
   t.match(await queryUdp((await startServer(t)).address, query('example.com')), { rcode: 'SERVFAIL' }, 'no server');
-  const external = await queryUdp(withoutFallback.address, query('out.shop.svc.ZONE'));
-  t.match(external, { rcode: 'NOERROR', answers: [{ type: 'CNAME', data: 'db.example.com' }] });
-  const damaged = await startUpstream(t, { 'db.example.com': '192.0.2.8' }, { damaged: true });
-  const { address: serverAddress } = await startServer(t, [damaged.address]);
+  const aliasResponse = await queryUdp(withoutFallback.address, query('out.shop.svc.ZONE'));
+  t.match(aliasResponse, { rcode: 'NOERROR', answers: [{ type: 'CNAME', data: 'db.example.com' }] });
+  const damagedUpstream = await startUpstream(t, { 'db.example.com': '192.0.2.8' }, { sendDamagedRecords: true });
+  const { address: serverAddress } = await startServer(t, [damagedUpstream.address]);
   t.strictSame(
-    dataOf(await queryUdp(serverAddress, query('out.shop.svc.ZONE'))),
+    answerDataOf(await queryUdp(serverAddress, query('out.shop.svc.ZONE'))),
     ['db.example.com'],
     'a damaged record',
   );
@@ -191,7 +191,7 @@ t.test('the next upstream server is used if the first is unreachable', async (t)
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7' });
   // Linux refuses connections to the broadcast address of the loopback interface.
   const { address } = await startServer(t, [{ host: '127.255.255.255', port: 53 }, upstream.address]);
-  t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
+  t.strictSame(answerDataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
 });
 
 t.test('DNS faults affect only the selected names', async (t) => {
@@ -199,8 +199,8 @@ t.test('DNS faults affect only the selected names', async (t) => {
     startServer(t, [], () => createClusterObjects(cluster), [{ ...fault, names: ['web'] }]);
   const message = query('web.shop.svc.ZONE');
   const wrong = await startWithFault({ answer: 'wrong' });
-  t.strictSame(dataOf(await queryUdp(wrong.address, message)), ['127.255.255.254']);
-  t.strictSame(dataOf(await queryUdp(wrong.address, query('dual.shop.svc.ZONE'))), ['10.96.0.22']);
+  t.strictSame(answerDataOf(await queryUdp(wrong.address, message)), ['127.255.255.254']);
+  t.strictSame(answerDataOf(await queryUdp(wrong.address, query('dual.shop.svc.ZONE'))), ['10.96.0.22']);
   t.match(await queryUdp((await startWithFault({ answer: 'NXDOMAIN' })).address, message), {
     rcode: 'NXDOMAIN',
   });
@@ -208,7 +208,7 @@ t.test('DNS faults affect only the selected names', async (t) => {
     rcode: 'SERVFAIL',
   });
   const startedAtMs = world.clock.monotonicMs();
-  t.strictSame(dataOf(await queryUdp((await startWithFault({ delayMs: 100 })).address, message)), [
+  t.strictSame(answerDataOf(await queryUdp((await startWithFault({ delayMs: 100 })).address, message)), [
     '10.96.0.20',
   ]);
   t.ok(world.clock.monotonicMs() - startedAtMs >= 99);
@@ -276,5 +276,5 @@ t.test('packets that are not queries do not affect other clients', async (t) => 
   stuck.write(Buffer.from([0xff, 0xff, 1]));
   await new Promise((resolve) => stuck.once('close', resolve));
   socket.close();
-  t.strictSame(dataOf(await queryUdp(address, query('web.shop.svc.ZONE'))), ['10.96.0.20']);
+  t.strictSame(answerDataOf(await queryUdp(address, query('web.shop.svc.ZONE'))), ['10.96.0.20']);
 });

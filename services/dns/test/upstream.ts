@@ -4,19 +4,19 @@ import { createServer } from 'node:net';
 import type { Address } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
 import { decode, encode } from 'dns-packet';
-import { FrameDecoder, framed } from '../src/wire/frames.js';
+import { FrameDecoder, encodeFrame } from '../src/wire/frames.js';
 
 interface Test {
   teardown(after: () => unknown): void;
 }
 
-interface Faults {
+interface UpstreamFaults {
   /** Sends a forged response, with a wrong id and address, before the real response. */
   readonly wrongFirst?: boolean;
   /** Responds to every query with this status. */
   readonly rcode?: number;
   /** Responds with SSHFP records that are too short. */
-  readonly damaged?: boolean;
+  readonly sendDamagedRecords?: boolean;
 }
 
 const sshfpType = 44;
@@ -30,7 +30,7 @@ const recordBytes = 14;
 export async function startUpstream(
   t: Test,
   addressesByName: Readonly<Record<string, string>>,
-  { wrongFirst = false, rcode, damaged = false }: Faults = {},
+  { wrongFirst = false, rcode, sendDamagedRecords = false }: UpstreamFaults = {},
 ): Promise<{ readonly address: Address; readonly queries: readonly string[] }> {
   const queries: string[] = [];
   const respond = (message: Buffer, forgery: { id?: number; address?: string } = {}): Buffer => {
@@ -44,7 +44,7 @@ export async function startUpstream(
       flags: rcode ?? (data === undefined ? 3 : 0),
       answers: data === undefined ? [] : [{ type: 'A', name, ttl: 60, data }],
     });
-    if (damaged) bytes.writeUInt16BE(sshfpType, bytes.length - recordBytes);
+    if (sendDamagedRecords) bytes.writeUInt16BE(sshfpType, bytes.length - recordBytes);
     return bytes;
   };
   const recordQuery = (message: Buffer) => {
@@ -58,12 +58,12 @@ export async function startUpstream(
     udp.send(respond(message), port, address);
   });
   tcp.on('connection', (socket) => {
-    const frames = new FrameDecoder((message) => {
+    const decoder = new FrameDecoder((message) => {
       recordQuery(message);
-      socket.end(framed(respond(message)));
+      socket.end(encodeFrame(respond(message)));
     });
     socket.on('error', () => socket.destroy());
-    socket.on('data', (data) => frames.add(data));
+    socket.on('data', (data) => decoder.add(data));
   });
   t.teardown(() => {
     udp.close();

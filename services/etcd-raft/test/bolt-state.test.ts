@@ -10,7 +10,7 @@ import { saveState } from '../src/bolt/save-state.js';
 import { MemoryBackend } from '../src/mvcc/memory-backend.js';
 import { MvccStore } from '../src/mvcc/mvcc-store.js';
 import { StoreState } from '../src/state/state-machine.js';
-import { bytes, everything, header, nextTurn, text, timers } from './mvcc/mvcc-stores.js';
+import { bytes, allKeys, header, nextTurn, text, timers } from './mvcc/mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -75,10 +75,10 @@ async function roundTrip(state: StoreState): Promise<StoreState> {
 async function dumpState({ store, lessor, auth, alarms }: StoreState) {
   const revisions = [];
   for (let revision = Math.max(1, store.compactRevision); revision <= store.revision; revision += 1)
-    revisions.push(store.range({ ...everything, revision }));
+    revisions.push(store.range({ ...allKeys, revision }));
   return {
     revisions,
-    history: store.readChanges(everything, { from: store.compactRevision + 1, eventsMax: 1e9, prevKv: true }),
+    history: store.readChanges(allKeys, { from: store.compactRevision + 1, eventsMax: 1e9, prevKv: true }),
     hash: await store.hashKv(0),
     compacted: store.compactRevision,
     leases: lessor.ids().map((id) => [lessor.get(id), lessor.keys(id).map(text)]),
@@ -246,7 +246,7 @@ t.test('a restore invalidates earlier tokens, and reports passwords that etcd ha
   const loaded = await loadState(saved, options);
   const secondLoad = await loadState(saved, options);
   const otherClusterLoad = await loadState(saved, { ...options, clusterId: '2'.padStart(16, '0') });
-  t.strictSame(loaded.foreignPasswords, ['root']);
+  t.strictSame(loaded.usersNeedingPassword, ['root']);
   t.equal(loaded.state.auth.enabled, true);
   t.strictSame(loaded.state.auth.tokenKey, secondLoad.state.auth.tokenKey, 'each member has the same key');
   t.notSame(loaded.state.auth.tokenKey, state.auth.tokenKey);

@@ -94,11 +94,11 @@ t.test('each page belongs to one bucket, or to the file header', async (t) => {
     const pageOffset = page * pageBytes;
     t.equal(bytes.readBigUInt64LE(pageOffset), BigInt(page));
     const kind = bytes.readUInt16LE(pageOffset + 8);
-    const elements = bytes.readUInt16LE(pageOffset + 10);
+    const elementCount = bytes.readUInt16LE(pageOffset + 10);
     kinds.set(page, kind);
     if (kind === 1) {
-      t.ok(elements >= 2, 'no branch with a single child: bbolt would not merge it');
-      for (let index = 0; index < elements; index += 1) {
+      t.ok(elementCount >= 2, 'no branch with a single child: bbolt would not merge it');
+      for (let index = 0; index < elementCount; index += 1) {
         const child = Number(bytes.readBigUInt64LE(pageOffset + 16 + index * 16 + 8));
         t.notOk(childPages.has(child));
         childPages.add(child);
@@ -139,15 +139,15 @@ t.test('random buckets survive a round trip', async (t) => {
 
 t.test('truncated and corrupted files are rejected; one valid meta page is enough', async (t) => {
   const many = Array.from({ length: 400 }, (_, index) => [`${index}`.padStart(17, '0'), 'v'.repeat(50)] as const);
-  const good = await writeDatabase(buildBuckets({ many }));
+  const validFile = await writeDatabase(buildBuckets({ many }));
   const readCorrupted = (corrupt: (bytes: Buffer) => void) => {
-    const copy = Buffer.from(good);
+    const copy = Buffer.from(validFile);
     corrupt(copy);
     return readDatabase(copy);
   };
-  await t.rejects(readDatabase(good.subarray(0, good.byteLength - pageBytes)), /cut off/);
-  await t.rejects(readDatabase(good.subarray(0, 100)), /cut off/);
-  await t.rejects(readDatabase(good.subarray(0, 50)), /no bbolt database/);
+  await t.rejects(readDatabase(validFile.subarray(0, validFile.byteLength - pageBytes)), /cut off/);
+  await t.rejects(readDatabase(validFile.subarray(0, 100)), /cut off/);
+  await t.rejects(readDatabase(validFile.subarray(0, 50)), /no bbolt database/);
   await t.rejects(readDatabase(Buffer.alloc(20_000)), /no bbolt database/);
   t.strictSame(
     await readCorrupted((bytes) => bytes.fill(0, 0, 200)),
@@ -183,13 +183,13 @@ t.test('truncated and corrupted files are rejected; one valid meta page is enoug
     readCorrupted((bytes) => bytes.writeUInt32LE(2 ** 31, 3 * pageBytes + 12)),
     /and 2147483648 more/,
   );
-  const firstKey = 3 * pageBytes + 16 + 16 * good.readUInt16LE(3 * pageBytes + 10);
+  const firstKeyOffset = 3 * pageBytes + 16 + 16 * validFile.readUInt16LE(3 * pageBytes + 10);
   await t.rejects(
-    readCorrupted((bytes) => bytes.write('9', firstKey, 'latin1')),
+    readCorrupted((bytes) => bytes.write('9', firstKeyOffset, 'latin1')),
     /out of order/,
   );
   // Make a branch its own child.
-  const meta = readMeta(good.subarray(16));
+  const meta = readMeta(validFile.subarray(16));
   const branchPage = (meta?.root ?? 0) - 1;
   await t.rejects(
     readCorrupted((bytes) => bytes.writeUInt32LE(branchPage, branchPage * pageBytes + 16 + 8)),
@@ -201,7 +201,7 @@ t.test('checksums, page headers and the key size limit match bbolt; output is de
   t.equal(fnv64a(Buffer.from('')), 0xcbf29ce484222325n);
   t.equal(fnv64a(Buffer.from('foobar')), 0x85944171f73967e8n);
   const header = Buffer.alloc(16);
-  writePageHeader(header, 0, { page: 2 ** 33 + 1, kind: 2, elements: 3, overflow: 4 });
+  writePageHeader(header, 0, { page: 2 ** 33 + 1, kind: 2, elementCount: 3, overflow: 4 });
   t.equal(header.toString('hex'), '01000000020000000200030004000000');
   await t.rejects(
     writeDatabase([buildBucket('b', [['k'.repeat(32_769), Buffer.alloc(0)]])]),

@@ -22,7 +22,7 @@ function withCluster<T>(
 }
 
 /** Kills the leader, and returns the time until another member leads. */
-async function failoverMs(cluster: EtcdCluster, leader: string): Promise<number> {
+async function measureFailoverMs(cluster: EtcdCluster, leader: string): Promise<number> {
   const killedMs = cluster.simulation.nowMs;
   cluster.crash(leader);
   await cluster.waitUntil(() => cluster.leaderName() !== undefined);
@@ -46,14 +46,14 @@ function statusReader(cluster: EtcdCluster, name: string): () => Promise<RaftMem
 
 t.test('by default, a killed leader is replaced before an election timeout is over', async (t) => {
   for (const seed of [1, 2, 3]) {
-    const tookMs = await withCluster({ seed }, failoverMs);
+    const tookMs = await withCluster({ seed }, measureFailoverMs);
     t.ok(tookMs < electionTimeoutMs / 2, `${tookMs} ms`);
   }
 });
 
 t.test('without elections on disconnect, a killed leader is noticed after the timeout', async (t) => {
   for (const seed of [1, 2, 3]) {
-    const tookMs = await withCluster({ seed, electOnDisconnect: false }, failoverMs);
+    const tookMs = await withCluster({ seed, electOnDisconnect: false }, measureFailoverMs);
     // The election timers started at the last heartbeat, up to one heartbeat interval before the crash.
     t.ok(tookMs >= electionTimeoutMs - heartbeatIntervalMs && tookMs < 3 * electionTimeoutMs, `${tookMs} ms`);
   }
@@ -63,15 +63,15 @@ t.test("heartbeats reset a follower's reported election timer, and a leader repo
   await withCluster({}, async (cluster, leader) => {
     t.equal((await statusReader(cluster, leader)()).electionTimer, undefined);
     const readStatus = statusReader(cluster, memberNames.find((name) => name !== leader) ?? '');
-    const elapsed: number[] = [];
+    const elapsedSamplesMs: number[] = [];
     for (let sample = 0; sample < 30; sample += 1) {
       const { timeoutMs = 0, leftMs = 0 } = (await readStatus()).electionTimer ?? {};
       t.ok(timeoutMs >= electionTimeoutMs && timeoutMs < 2 * electionTimeoutMs, `${timeoutMs} ms`);
-      elapsed.push(timeoutMs - leftMs);
+      elapsedSamplesMs.push(timeoutMs - leftMs);
       await cluster.wait(40);
     }
-    t.ok(Math.min(...elapsed) < 80 && Math.max(...elapsed) > 180, `the timer runs down: ${elapsed}`);
-    t.ok(Math.max(...elapsed) < heartbeatIntervalMs + 50, 'each heartbeat resets the timer');
+    t.ok(Math.min(...elapsedSamplesMs) < 80 && Math.max(...elapsedSamplesMs) > 180, `the timer runs down: ${elapsedSamplesMs}`);
+    t.ok(Math.max(...elapsedSamplesMs) < heartbeatIntervalMs + 50, 'each heartbeat resets the timer');
   });
 });
 

@@ -1,7 +1,7 @@
 import { PackedBytes } from '@kubelab/component';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { encodedRuns, makeEntries } from '../src/raft/entries.js';
+import { toEncodedRuns, makeEntries } from '../src/raft/entries.js';
 import { RaftLog } from '../src/raft/log.js';
 import type { Entry } from '../src/raft/types.js';
 import { LogPacker } from '../src/server/replication/log-packer.js';
@@ -37,7 +37,7 @@ t.test('recovered entries are compressed block by block, until none refers to th
   t.strictSame([0, 0, 0, 0].map(appendAndCompress), [512, 1_024, 1_030, 1_030]);
   const entries = log.entriesBetween(1, log.lastIndex);
   t.notOk(entries.some(({ data }) => data.buffer === recovered[0]?.data.buffer));
-  t.ok(Buffer.concat(encodedRuns(entries)).equals(Buffer.concat(encodedRuns(recovered))));
+  t.ok(Buffer.concat(toEncodedRuns(entries)).equals(Buffer.concat(toEncodedRuns(recovered))));
 });
 
 t.test('new entries are compressed once they fill a block, but not under load', async (t) => {
@@ -71,8 +71,8 @@ t.test('a compressed log returns the same results as an uncompressed log', async
     packed.pack(bounds, (parts) => new PackedBytes(Buffer.concat(parts)));
     if (packed.packedIndex >= packed.firstIndex) packedSteps += 1;
     const resultsOf = (log: RaftLog) => {
-      const sent = Buffer.concat(encodedRuns(log.slice(log.firstIndex, { bytesMax, entriesMax: 8 })));
-      return JSON.stringify([log, log.bytes, log.grownBytes, log.indexKeeping(bytesMax), sent]);
+      const sent = Buffer.concat(toEncodedRuns(log.slice(log.firstIndex, { bytesMax, entriesMax: 8 })));
+      return JSON.stringify([log, log.bytes, log.bytesSinceCompaction, log.indexKeeping(bytesMax), sent]);
     };
     t.equal(resultsOf(packed), resultsOf(plain));
   }

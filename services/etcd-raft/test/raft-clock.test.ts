@@ -2,7 +2,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import type { Raft } from '../src/raft/raft.js';
 import { RaftClock } from '../src/server/replication/raft-clock.js';
-import { electedGroup, exchange, members } from './raft-group.js';
+import { createElectedGroup, deliverAll, members } from './raft-group.js';
 
 const electionTimeoutMs = 1_000;
 /** raft-group.ts uses ten ticks per election timeout. */
@@ -27,7 +27,7 @@ function withClock(raft: Raft, lateMs = 0) {
     world,
     wakes: () => wakes,
     advanceTime: (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms }),
-    hear: () => {
+    receiveHeartbeat: () => {
       clock.catchUp();
       raft.step(heartbeat);
       clock.sleep(Number.POSITIVE_INFINITY);
@@ -35,27 +35,27 @@ function withClock(raft: Raft, lateMs = 0) {
   };
 }
 
-function follower(): Raft {
-  const rafts = electedGroup();
-  exchange(rafts);
+function createFollower(): Raft {
+  const rafts = createElectedGroup();
+  deliverAll(rafts);
   const raft = rafts.find(({ id }) => id === members[1]);
   if (raft === undefined) throw new Error('no follower');
   return raft;
 }
 
 t.test('a follower that hears from its leader rarely wakes up for timers', async (t) => {
-  const raft = follower();
+  const raft = createFollower();
   const fixture = withClock(raft);
   for (let beat = 0; beat < 40; beat += 1) {
     await fixture.advanceTime(250);
-    fixture.hear();
+    fixture.receiveHeartbeat();
   }
   t.equal(raft.role, 'follower');
   t.ok(fixture.wakes() <= 12, `${fixture.wakes()} wake-ups in 10 s`);
 });
 
 t.test('a follower gives up on an unresponsive leader within two election timeouts', async (t) => {
-  const raft = follower();
+  const raft = createFollower();
   const fixture = withClock(raft);
   await fixture.advanceTime(electionTimeoutMs - tickMs);
   t.equal(raft.role, 'follower');
@@ -64,7 +64,7 @@ t.test('a follower gives up on an unresponsive leader within two election timeou
 });
 
 t.test('a member that wakes up late waits longer for its leader, but not forever', async (t) => {
-  const raft = follower();
+  const raft = createFollower();
   const fixture = withClock(raft, 400);
   await fixture.advanceTime(2 * electionTimeoutMs);
   t.equal(raft.role, 'follower', 'the delayed member has extended its election timeout');
@@ -73,11 +73,11 @@ t.test('a member that wakes up late waits longer for its leader, but not forever
 });
 
 t.test('a resumed member reads waiting messages before it considers its leader unresponsive', async (t) => {
-  const raft = follower();
+  const raft = createFollower();
   const fixture = withClock(raft);
   fixture.simulation.pause('host');
   // The message arrives while the host is stopped, after the election would have been due.
-  fixture.world.timers.setTimeout(fixture.hear, 10 * electionTimeoutMs);
+  fixture.world.timers.setTimeout(fixture.receiveHeartbeat, 10 * electionTimeoutMs);
   await fixture.advanceTime(60 * electionTimeoutMs);
   fixture.simulation.resume('host');
   await fixture.advanceTime(electionTimeoutMs - tickMs);

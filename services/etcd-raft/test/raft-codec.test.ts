@@ -1,7 +1,7 @@
 import t from 'tap';
 import { decodeMessage, describeMessage, encodeMessage } from '../src/raft/codec.js';
 import type { MessageBody } from '../src/raft/core.js';
-import { decodeEntries, encodedRuns, makeEntries } from '../src/raft/entries.js';
+import { decodeEntries, toEncodedRuns, makeEntries } from '../src/raft/entries.js';
 import { bytes } from './raft-group.js';
 
 const appendFields = { type: 'appendEntries', prevIndex: 16, prevTerm: 2, commit: 9 } as const;
@@ -47,13 +47,13 @@ t.test('adjacent entries are sent as one view of their buffer', async (t) => {
   );
   // Leaving out entry 18 splits the buffer into two runs. The bytes of each entry are its type, index, term,
   // data length and data.
-  const runs = encodedRuns(entries.filter(({ index }) => index !== 18));
+  const runs = toEncodedRuns(entries.filter(({ index }) => index !== 18));
   t.strictSame(
     runs.map((run) => run.join()),
     ['0,17,3,1,120', '0,19,3,0'],
   );
   t.equal(
-    encodedRuns([...entries.slice(0, 1), ...makeBatch().slice(1)]).length,
+    toEncodedRuns([...entries.slice(0, 1), ...makeBatch().slice(1)]).length,
     2,
     'entries from two buffers are sent as two runs',
   );
@@ -63,11 +63,11 @@ t.test('damaged messages and entries are refused', async (t) => {
   const fields = Uint8Array.of(99, 1, 0, 0);
   t.throws(() => decodeMessage({ fields, entries: bytes('') }), /no such raft message/);
   t.throws(() => describeMessage(fields), /no such raft message/);
-  for (const [encoded, count, reason] of [
+  for (const [entryBytes, count, reason] of [
     [[0, 1, 1, 0], 5, /more entries than bytes/],
     [[2, 1, 1, 0], 1, /no such type/],
     [[0, 0x81, 0, 1, 0], 1, /shortest form/],
     [[0, 1, 1, 0, 0], 1, /after the last entry/],
   ] as const)
-    t.throws(() => decodeEntries(Uint8Array.from(encoded), count), reason);
+    t.throws(() => decodeEntries(Uint8Array.from(entryBytes), count), reason);
 });

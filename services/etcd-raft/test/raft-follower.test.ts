@@ -4,7 +4,7 @@ import t from 'tap';
 import type { MessageBody } from '../src/raft/core.js';
 import type { Raft } from '../src/raft/raft.js';
 import type { Entry, RaftConfig } from '../src/raft/types.js';
-import { entriesOf, entry, member, members, receive, sentBy, tick, votersOf } from './raft-group.js';
+import { entriesWithTerms, makeEntry, member, members, receive, sentBy, tick, votersOf } from './raft-group.js';
 
 const heartbeat = { type: 'heartbeat', commit: 0, round: 1 } as const;
 const preVote = { type: 'preVote', lastIndex: 3, lastTerm: 2 } as const;
@@ -18,23 +18,23 @@ const appendMessage = (prevIndex: number, prevTerm: number, entries: Entry[] = [
  */
 function restarted(config: Partial<RaftConfig> = {}): Raft {
   const hardState = { term: 2, votedFor: undefined, commit: 0 };
-  return member('b', { hardState, entries: entriesOf(1, 2, 2), config: { random: () => 0.5, ...config } });
+  return member('b', { hardState, entries: entriesWithTerms(1, 2, 2), config: { random: () => 0.5, ...config } });
 }
 
-function following(config: Partial<RaftConfig> = {}): Raft {
+function createFollower(config: Partial<RaftConfig> = {}): Raft {
   const raft = restarted(config);
   receive(raft, 'a', heartbeat);
   return raft;
 }
 
 function preCandidate(): Raft {
-  const raft = following();
+  const raft = createFollower();
   tick(raft, 15);
   return raft;
 }
 
 function createCandidate(): Raft {
-  const raft = following();
+  const raft = createFollower();
   receive(raft, 'a', { type: 'timeoutNow' });
   return raft;
 }
@@ -61,14 +61,14 @@ t.test('votes and pre-votes compare the last term first, then the length (5.4.1)
 const cases: [title: string, start: () => Raft, MessageBody, state: string, reply?: string][] = [
   [
     'an old leader learns the term',
-    following,
+    createFollower,
     { ...heartbeat, term: 1 },
     'follower 2 a',
     'heartbeatReply term=2 round=0',
   ],
   [
     'an old pre-candidate learns the term',
-    following,
+    createFollower,
     { ...preVote, term: 1 },
     'follower 2 a',
     'preVoteReply term=2 refused',
@@ -82,7 +82,7 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
   ],
   [
     'no vote is granted in a term that has a leader',
-    following,
+    createFollower,
     vote,
     'follower 2 a',
     'requestVoteReply term=2 refused',
@@ -90,7 +90,7 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
   ['a candidate has voted for itself', createCandidate, vote, 'candidate 3', 'requestVoteReply term=3 refused'],
   ['a candidate follows the winner', createCandidate, heartbeat, 'follower 3 c', 'heartbeatReply term=3 round=1'],
   ['an old request for votes is ignored', restarted, { ...vote, term: 1 }, 'follower 2'],
-  ['a follower stays with a live leader', following, { ...vote, term: 3 }, 'follower 2 a'],
+  ['a follower stays with a live leader', createFollower, { ...vote, term: 3 }, 'follower 2 a'],
   ['a commit names the leader', restarted, { type: 'commit', commit: 1 }, 'follower 2 c'],
   ['a pre-vote does not count as a vote', createCandidate, { type: 'preVoteReply', granted: true }, 'candidate 3'],
   [
@@ -141,7 +141,7 @@ t.test('only a granted vote is stored and restarts the election timer (figure 2)
 });
 
 t.test('a member grants no vote for one election timeout after possible contact with a leader', async (t) => {
-  for (const raft of [following(), restarted({ leaseMs: 900 })]) {
+  for (const raft of [createFollower(), restarted({ leaseMs: 900 })]) {
     tick(raft, 9);
     t.strictSame(receive(raft, 'c', { ...preVote, term: 3 }), []);
     tick(raft, 1);
@@ -158,8 +158,8 @@ t.test('elections are repeated early, unless leases or the configuration forbid 
       return ticks;
     });
   t.strictSame(timeoutsOf(restarted()), [2, 2]);
-  t.strictSame(timeoutsOf(following()), [15, 5]);
-  t.strictSame(timeoutsOf(following({ leaseMs: 900 })), [15, 15]);
+  t.strictSame(timeoutsOf(createFollower()), [15, 5]);
+  t.strictSame(timeoutsOf(createFollower({ leaseMs: 900 })), [15, 15]);
   t.strictSame(timeoutsOf(restarted({ electsEarly: false })), [15, 15]);
   const voter = restarted();
   receive(voter, 'c', { ...vote, term: 3 });
@@ -179,13 +179,13 @@ t.test('elections are repeated early, unless leases or the configuration forbid 
 t.test(
   'a follower commits only entries that the leader has confirmed, and its commit index never decreases',
   async (t) => {
-    const raft = following();
+    const raft = createFollower();
     for (const [message, commit, reply] of [
       [appendMessage(1, 1, [], 3), 1, 'match=1'],
       [appendMessage(3, 1, [], 3), 1, 'rejected=3 hint=1@1'],
       [appendMessage(2, 2, [], 0), 1, 'match=2'],
       [appendMessage(3, 2, [], 2), 2, 'match=3'],
-      [appendMessage(0, 0, entriesOf(1), 1), 2, 'match=2'],
+      [appendMessage(0, 0, entriesWithTerms(1), 1), 2, 'match=2'],
     ] as const)
       t.strictSame(
         [receive(raft, 'a', message), raft.log.commit],
@@ -200,10 +200,10 @@ t.test(
 );
 
 t.test('an entry that is replaced during its write is written again before it is applied', async (t) => {
-  const raft = following();
-  raft.step({ from: 'a', to: 'b', term: 2, ...appendMessage(3, 2, [entry(4, 2, 'old')]) });
+  const raft = createFollower();
+  raft.step({ from: 'a', to: 'b', term: 2, ...appendMessage(3, 2, [makeEntry(4, 2, 'old')]) });
   const writing = raft.takeReady(true);
-  raft.step({ from: 'c', to: 'b', term: 3, ...appendMessage(3, 2, [entry(4, 3, 'new')], 4) });
+  raft.step({ from: 'c', to: 'b', term: 3, ...appendMessage(3, 2, [makeEntry(4, 3, 'new')], 4) });
   raft.step({ from: 'c', to: 'b', term: 3, ...heartbeat });
   raft.persisted(writing);
   const { messages, committed, entries } = raft.takeReady(false);
@@ -213,26 +213,26 @@ t.test('an entry that is replaced during its write is written again before it is
     'replies wait until the new term is on disk',
   );
   t.notOk(raft.hasReady(false));
-  t.strictSame(raft.takeReady(true).entries, [entry(4, 3, 'new')]);
+  t.strictSame(raft.takeReady(true).entries, [makeEntry(4, 3, 'new')]);
 });
 
 t.test('the commit index is written with entries, a term or a configuration, but not alone', async (t) => {
-  const raft = following();
+  const raft = createFollower();
   const writtenAfter = (body: MessageBody, term = 2) => {
     raft.step({ ...body, from: 'a', to: 'b', term });
     return raft.takeReady(true).hardState?.commit;
   };
   t.equal(writtenAfter({ type: 'commit', commit: 1 }), undefined);
   t.equal(writtenAfter(appendMessage(0, 0)), undefined);
-  t.equal(writtenAfter(appendMessage(3, 2, [entry(4, 2, '')])), 1);
+  t.equal(writtenAfter(appendMessage(3, 2, [makeEntry(4, 2, '')])), 1);
   t.equal(writtenAfter({ type: 'commit', commit: 2 }, 3), 2);
   raft.applyConfiguration(votersOf('a', 'b'));
   t.equal(raft.takeReady(true).hardState?.commit, 2);
 });
 
 t.test('while a snapshot is restored, a member neither writes, applies nor campaigns', async (t) => {
-  const raft = following();
-  raft.step({ from: 'a', to: 'b', term: 2, ...appendMessage(3, 2, [entry(4, 2, '')], 1) });
+  const raft = createFollower();
+  raft.step({ from: 'a', to: 'b', term: 2, ...appendMessage(3, 2, [makeEntry(4, 2, '')], 1) });
   t.strictSame([raft.leaderHeard('c', 1), raft.leaderHeard('c', 3)], [false, true]);
   raft.beginRestore();
   const { entries, committed } = raft.takeReady(true);

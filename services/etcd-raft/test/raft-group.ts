@@ -11,7 +11,7 @@ import { describeMessage } from './raft-script-text.js';
 export const members = ['a', 'b', 'c'];
 const initialHardState: HardState = { term: 0, votedFor: undefined, commit: 0 };
 export const bytes = (text: string) => new Uint8Array(Buffer.from(text));
-export const entry = (index: number, term: number, text: string): Entry => ({
+export const makeEntry = (index: number, term: number, text: string): Entry => ({
   index,
   term,
   type: 'normal',
@@ -81,7 +81,7 @@ export function settle(raft: Raft): RaftMessage[] {
 }
 
 /** Delivers messages until there are none left. `isDelivered` can drop some of them. */
-export function exchange(
+export function deliverAll(
   rafts: readonly Raft[],
   isDelivered: (message: RaftMessage) => boolean = () => true,
 ): void {
@@ -101,15 +101,15 @@ export function live(
 ): void {
   for (let tick = 0; tick < ticks; tick += 1) {
     for (const raft of rafts) raft.tick();
-    exchange(rafts, isDelivered);
+    deliverAll(rafts, isDelivered);
   }
 }
 
 /** A group in which `a` leads. */
-export function electedGroup(config: Partial<RaftConfig> = {}): Raft[] {
+export function createElectedGroup(config: Partial<RaftConfig> = {}): Raft[] {
   const rafts = members.map((name) => member(name, { config }));
   for (let tick = 0; tick < 10; tick += 1) rafts[0]?.tick();
-  exchange(rafts);
+  deliverAll(rafts);
   return rafts;
 }
 
@@ -141,5 +141,5 @@ export function tick(raft: Raft, times: number): string[] {
 }
 
 /** Entries from index 1 on, with these terms and two bytes each. */
-export const entriesOf = (...terms: number[]): Entry[] =>
-  terms.map((term, offset) => entry(offset + 1, term, 'xy'));
+export const entriesWithTerms = (...terms: number[]): Entry[] =>
+  terms.map((term, offset) => makeEntry(offset + 1, term, 'xy'));

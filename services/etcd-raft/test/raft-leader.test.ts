@@ -119,7 +119,7 @@ t.test('only replies from voters count for check-quorum, and a new voter gets ti
   for (const [action, role] of cases) {
     const raft = leader('');
     action(raft);
-    raft.diskStalled(false);
+    raft.setDiskStalled(false);
     tick(raft, 10);
     t.equal(raft.role, role);
   }

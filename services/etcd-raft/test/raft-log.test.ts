@@ -3,7 +3,7 @@
 
 import t from 'tap';
 import { RaftLog } from '../src/raft/log.js';
-import { entriesOf, entry } from './raft-group.js';
+import { entriesWithTerms, makeEntry } from './raft-group.js';
 
 const emptyBase = { index: 0, term: 0 };
 
@@ -14,8 +14,8 @@ t.test('a conflict removes the rest of the log, and a late message removes nothi
     [[1, 1, 3], { terms: '1,1,3', firstNew: 3, stable: 2, bytes: 6 }],
     [[1, 3], { terms: '1,3', firstNew: 2, stable: 1, bytes: 4 }],
   ] as const) {
-    const log = new RaftLog(emptyBase, entriesOf(1, 1, 2), 1);
-    const firstNew = log.merge(entriesOf(...received));
+    const log = new RaftLog(emptyBase, entriesWithTerms(1, 1, 2), 1);
+    const firstNew = log.merge(entriesWithTerms(...received));
     const terms = log
       .entriesBetween(1, log.lastIndex)
       .map(({ term }) => term)
@@ -25,20 +25,20 @@ t.test('a conflict removes the rest of the log, and a late message removes nothi
 });
 
 t.test('a log refuses gaps, and the loss of committed or unapplied entries', async (t) => {
-  t.throws(() => new RaftLog(emptyBase, [entry(2, 1, '')], 0), /invariant/);
-  t.throws(() => new RaftLog(emptyBase, entriesOf(1, 1), 2).merge(entriesOf(1, 2)), /invariant/);
-  t.throws(() => new RaftLog(emptyBase, entriesOf(1, 1), 2, 1).compact(2), /invariant/);
+  t.throws(() => new RaftLog(emptyBase, [makeEntry(2, 1, '')], 0), /invariant/);
+  t.throws(() => new RaftLog(emptyBase, entriesWithTerms(1, 1), 2).merge(entriesWithTerms(1, 2)), /invariant/);
+  t.throws(() => new RaftLog(emptyBase, entriesWithTerms(1, 1), 2, 1).compact(2), /invariant/);
 });
 
 t.test('after a restart, the commit index is between the applied and the last entry', async (t) => {
   t.strictSame(
-    [0, 3, 9].map((saved) => new RaftLog(emptyBase, entriesOf(1, 1, 1, 1), saved, 2).commit),
+    [0, 3, 9].map((saved) => new RaftLog(emptyBase, entriesWithTerms(1, 1, 1, 1), saved, 2).commit),
     [2, 3, 4],
   );
 });
 
 t.test('a slice respects the byte and entry limits, but has at least one entry', async (t) => {
-  const log = new RaftLog(emptyBase, entriesOf(1, 1, 1, 1, 1), 0);
+  const log = new RaftLog(emptyBase, entriesWithTerms(1, 1, 1, 1, 1), 0);
   t.strictSame(
     [1, 3, 4, 99].map((bytesMax) => log.slice(2, { bytesMax, entriesMax: 3 }).length),
     [1, 1, 2, 3],
@@ -46,20 +46,20 @@ t.test('a slice respects the byte and entry limits, but has at least one entry',
 });
 
 t.test('compaction and a snapshot reset update the last term and the byte counts', async (t) => {
-  const log = new RaftLog(emptyBase, entriesOf(1, 2, 3, 3), 4, 4);
+  const log = new RaftLog(emptyBase, entriesWithTerms(1, 2, 3, 3), 4, 4);
   t.strictSame(
     [0, 3, 4, 7, 8].map((bytes) => log.indexKeeping(bytes)),
     [4, 3, 2, 1, 0],
   );
   for (const index of [1, 2, 1]) log.compact(index);
-  log.append([entry(5, 3, 'x')]);
+  log.append([makeEntry(5, 3, 'x')]);
   log.compact(2);
-  t.strictSame([log.snapshot, log.bytes, log.grownBytes], [{ index: 2, term: 2 }, 5, 1]);
+  t.strictSame([log.snapshot, log.bytes, log.bytesSinceCompaction], [{ index: 2, term: 2 }, 5, 1]);
   t.strictSame(
     [1, 2, 3].map((term) => log.lastIndexNotAfter(9, term)),
     [2, 2, 5],
   );
   log.reset({ index: 9, term: 4 });
   t.strictSame([log.lastIndex, log.commit, log.applied, log.stable], [9, 9, 9, 9]);
-  t.strictSame([log.lastTerm, log.bytes, log.grownBytes], [4, 0, 0]);
+  t.strictSame([log.lastTerm, log.bytes, log.bytesSinceCompaction], [4, 0, 0]);
 });

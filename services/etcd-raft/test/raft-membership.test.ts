@@ -6,7 +6,7 @@ import { InvalidMembershipChangeError } from '../src/contract.js';
 import { changed } from '../src/raft/configuration.js';
 import { Quorum } from '../src/raft/quorum.js';
 import type { Raft } from '../src/raft/raft.js';
-import { memberById, bytes, proposeChange, electedGroup, live, member, votersOf } from './raft-group.js';
+import { memberById, bytes, proposeChange, createElectedGroup, live, member, votersOf } from './raft-group.js';
 
 const joiner = (id: string) =>
   member(id, { configuration: { voters: [], votersOutgoing: [], learners: [] } });
@@ -67,7 +67,7 @@ t.test('in a joint configuration, decisions need both majorities', async (t) => 
 });
 
 t.test('a change that could lose the quorum is refused while a voter does not respond', async (t) => {
-  const rafts = [...electedGroup(), joiner('d')];
+  const rafts = [...createElectedGroup(), joiner('d')];
   const a = memberById(rafts, 'a');
   live(rafts, 1);
   proposeChange(a, { type: 'addLearner', id: 'd' });
@@ -95,7 +95,7 @@ t.test('a leader refuses membership changes until it has committed an entry', as
 });
 
 t.test('a learner replicates the log, but becomes a voter only when it is promoted', async (t) => {
-  const rafts = [...electedGroup(), joiner('d')];
+  const rafts = [...createElectedGroup(), joiner('d')];
   const a = memberById(rafts, 'a');
   t.match(proposeChange(a, { type: 'addLearner', id: 'd' }), { term: 1 });
   live(rafts, 3);
@@ -112,7 +112,7 @@ t.test('a learner replicates the log, but becomes a voter only when it is promot
 });
 
 t.test('a learner that is too far behind is not promoted', async (t) => {
-  const rafts = [...electedGroup(), joiner('d')];
+  const rafts = [...createElectedGroup(), joiner('d')];
   const a = memberById(rafts, 'a');
   proposeChange(a, { type: 'addLearner', id: 'd' });
   live(rafts, 3);
@@ -128,14 +128,14 @@ t.test('a learner never campaigns', async (t) => {
 });
 
 t.test('a membership change is refused while another is pending', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const a = memberById(rafts, 'a');
   proposeChange(a, { type: 'addLearner', id: 'd' });
   t.equal(proposeChange(a, { type: 'addLearner', id: 'e' }), 'changing');
 });
 
 t.test('a replacement enters a joint configuration, and leaves it automatically', async (t) => {
-  const rafts = [...electedGroup(), joiner('d')];
+  const rafts = [...createElectedGroup(), joiner('d')];
   const a = memberById(rafts, 'a');
   proposeChange(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
   live(rafts, 6);
@@ -144,7 +144,7 @@ t.test('a replacement enters a joint configuration, and leaves it automatically'
 });
 
 t.test('a new leader completes a joint configuration change that its predecessor started', async (t) => {
-  const rafts = [...electedGroup(), joiner('d')];
+  const rafts = [...createElectedGroup(), joiner('d')];
   const a = memberById(rafts, 'a');
   proposeChange(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
   // The leader stops responding as soon as another member has applied the joint configuration.
@@ -159,7 +159,7 @@ t.test('a new leader completes a joint configuration change that its predecessor
 });
 
 t.test('a removed leader steps down when its removal is committed, and another is elected', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const a = memberById(rafts, 'a');
   proposeChange(a, { type: 'remove', id: 'a' });
   live(rafts, 25);
@@ -175,7 +175,7 @@ t.test('a removed leader steps down when its removal is committed, and another i
 });
 
 t.test('a member with a committed but unapplied configuration does not campaign', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const [a, b] = [memberById(rafts, 'a'), memberById(rafts, 'b')];
   proposeChange(a, { type: 'remove', id: 'c' });
   live(rafts, 2);

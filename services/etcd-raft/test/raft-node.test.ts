@@ -129,8 +129,8 @@ class Group {
     return new Promise((resolve) => this.simulation.schedule(ms, resolve));
   }
 
-  async waitUntil(holds: () => boolean): Promise<void> {
-    while (!holds()) await this.wait(10);
+  async waitUntil(condition: () => boolean): Promise<void> {
+    while (!condition()) await this.wait(10);
   }
 
   leader(): RunningMember {
@@ -336,8 +336,8 @@ t.test('timeouts can be changed at any time; impossible ones are refused', async
   const group = await startGroup(7);
   const { node } = group.leader();
   t.throws(() => node.setTimeouts({ electionTimeoutMs: 100, heartbeatIntervalMs: 100 }), RangeError);
-  for (const { node: each } of group.runningMembers.values())
-    each.setTimeouts({ electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 });
+  for (const { node: memberNode } of group.runningMembers.values())
+    memberNode.setTimeouts({ electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 });
   const startedAtMs = group.simulation.nowMs;
   group.isolate(node.status().id);
   await group.run(() => group.waitUntil(() => group.hasLeader()));

@@ -25,8 +25,8 @@ t.test('a full in-flight window pauses replication until the follower replies', 
     progress.recordAck(6);
     t.notOk(progress.paused);
     progress.sent(progress.next, 1, bytes);
-    progress.heartbeatAcknowledged();
-    progress.heartbeatAcknowledged();
+    progress.recordHeartbeatAck();
+    progress.recordHeartbeatAck();
     t.strictSame([progress.paused, progress.inflight], [false, messages - 1], 'room for one message');
     progress.sent(progress.next, 1, bytes);
     progress.rejected(9, 6);
@@ -46,7 +46,7 @@ t.test('late replies and empty messages change nothing', async (t) => {
 });
 
 t.test("a rejected probe is retried at the follower's hint, but never before the match index", async (t) => {
-  for (const [rejected, hint, expected] of [
+  for (const [rejected, hintIndex, expected] of [
     [9, 6, 'next=7 inflight=0'],
     [9, 2, 'next=6 inflight=0'],
     [9, 20, 'next=9 inflight=0'],
@@ -55,7 +55,7 @@ t.test("a rejected probe is retried at the follower's hint, but never before the
     const progress = replicating(0);
     progress.becomeProbe(10);
     progress.sent(10, 1, 1);
-    progress.rejected(rejected, hint);
+    progress.rejected(rejected, hintIndex);
     t.equal(stateOf(progress), `probe match=5 ${expected}`);
   }
 });
@@ -63,7 +63,7 @@ t.test("a rejected probe is retried at the follower's hint, but never before the
 t.test('during a snapshot, only a new acknowledgement resumes replication', async (t) => {
   const progress = replicating(1);
   progress.becomeSnapshot();
-  progress.heartbeatAcknowledged();
+  progress.recordHeartbeatAck();
   progress.recordAck(5);
   t.equal(stateOf(progress), 'snapshot match=5 next=7 inflight=0 paused');
   progress.recordAck(20);

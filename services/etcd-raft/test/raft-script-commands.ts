@@ -4,7 +4,7 @@
 import type { MembershipChange } from '../src/contract.js';
 import type { MembershipOutcome } from '../src/raft/leader.js';
 import { raftLimits } from '../src/raft/types.js';
-import { memberById, bytes, proposeChange, entry, member, votersOf } from './raft-group.js';
+import { memberById, bytes, proposeChange, makeEntry, member, votersOf } from './raft-group.js';
 import type { ScriptGroup } from './raft-script-group.js';
 import { describeState } from './raft-script-text.js';
 
@@ -21,7 +21,7 @@ const commands: Readonly<Record<string, Command>> = {
   start(group, ids, { voters, term = '0', log, large }) {
     const entries = (log?.split(',') ?? []).map((entryTerm, offset) => {
       const size = offset + 1 === Number(large) ? raftLimits.appendBytesMax + 1 : 1;
-      return entry(offset + 1, Number(entryTerm), 'x'.repeat(size));
+      return makeEntry(offset + 1, Number(entryTerm), 'x'.repeat(size));
     });
     const hardState = { term: Number(term), votedFor: undefined, commit: 0 };
     const configuration = votersOf(...(voters?.split(',') ?? ids));

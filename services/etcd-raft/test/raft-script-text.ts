@@ -12,10 +12,10 @@ const listOf = (entries: readonly Entry[]) => entries.map(({ index, term }) => p
 
 export function describeMessage(message: RaftMessage): string {
   const { from, to, type, term } = message;
-  return `${from} -> ${to} ${type} term=${term} ${fieldsOf(message)}`.trimEnd();
+  return `${from} -> ${to} ${type} term=${term} ${formatFields(message)}`.trimEnd();
 }
 
-function fieldsOf(message: RaftMessage): string {
+function formatFields(message: RaftMessage): string {
   switch (message.type) {
     case 'preVote':
       return `last=${position(message.lastIndex, message.lastTerm)}`;

@@ -4,10 +4,10 @@
 import t from 'tap';
 import type { Raft } from '../src/raft/raft.js';
 import type { RaftMessage } from '../src/raft/types.js';
-import { memberById, bytes, electedGroup, entry, exchange, live, member, settle } from './raft-group.js';
+import { memberById, bytes, createElectedGroup, makeEntry, deliverAll, live, member, settle } from './raft-group.js';
 
 t.test('a member whose election timer expires becomes the leader (5.2)', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   t.strictSame(
     rafts.map((raft) => raft.role),
     ['leader', 'follower', 'follower'],
@@ -23,7 +23,7 @@ t.test('a member whose election timer expires becomes the leader (5.2)', async (
 });
 
 t.test('a partitioned member requests pre-votes without raising its term', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const c = memberById(rafts, 'c');
   for (let tick = 0; tick < 50; tick += 1) {
     c.tick();
@@ -34,7 +34,7 @@ t.test('a partitioned member requests pre-votes without raising its term', async
 });
 
 t.test('members that hear from a leader refuse to elect another', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const b = memberById(rafts, 'b');
   b.step({ type: 'requestVote', from: 'c', to: 'b', term: 9, lastIndex: 100, lastTerm: 8, transfer: false });
   t.equal(b.term, 1);
@@ -42,19 +42,19 @@ t.test('members that hear from a leader refuse to elect another', async (t) => {
 });
 
 t.test('voters campaign one after the other when the leader is unreachable', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const [b, c] = [memberById(rafts, 'b'), memberById(rafts, 'c')];
   for (const raft of [b, c]) raft.unreachable('a');
   t.strictSame([b.leader, c.leader], [undefined, undefined]);
   b.tick();
   c.tick();
   t.strictSame([b.role, c.role], ['preCandidate', 'follower']);
-  exchange([b, c], ({ to }) => to !== 'a');
+  deliverAll([b, c], ({ to }) => to !== 'a');
   t.strictSame([b.role, c.leader], ['leader', 'b']);
 });
 
 t.test('a follower that wrongly finds the leader unreachable does not depose it', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const [b, c] = [memberById(rafts, 'b'), memberById(rafts, 'c')];
   b.unreachable('c');
   t.equal(b.leader, 'a', 'an unreachable follower changes nothing');
@@ -106,16 +106,16 @@ t.test('a member votes once per term, and replies only after the vote was writte
 t.test('members do not vote for a candidate whose log is behind (5.4.1)', async (t) => {
   const b = member('b', {
     hardState: { term: 2, votedFor: undefined, commit: 0 },
-    entries: [entry(1, 2, 'x')],
+    entries: [makeEntry(1, 2, 'x')],
   });
   b.step({ type: 'requestVote', from: 'a', to: 'b', term: 3, lastIndex: 5, lastTerm: 1, transfer: false });
   t.match(settle(b), [{ type: 'requestVoteReply', granted: false }]);
 });
 
 t.test('an entry is committed when a majority has it, and applied everywhere', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   memberById(rafts, 'a').append([bytes('x'), bytes('y')]);
-  exchange(rafts);
+  deliverAll(rafts);
   t.strictSame(
     rafts.map((raft) => raft.log.commit),
     [3, 3, 3],
@@ -127,7 +127,7 @@ t.test('an entry is committed when a majority has it, and applied everywhere', a
 });
 
 t.test('a leader counts its own copy only after it was written to its disk', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const a = memberById(rafts, 'a');
   a.append([bytes('x')]);
   const ready = a.takeReady(true);
@@ -141,9 +141,9 @@ t.test('a leader counts its own copy only after it was written to its disk', asy
 
 t.test('conflicting entries are replaced by those of the leader (5.3)', async (t) => {
   const hardState = { term: 2, votedFor: undefined, commit: 0 };
-  const shared = entry(1, 1, 'shared');
-  const currentEntries = [shared, entry(2, 2, 'kept')];
-  const stale = [shared, entry(2, 1, 'lost'), entry(3, 1, 'lost'), entry(4, 1, 'lost')];
+  const shared = makeEntry(1, 1, 'shared');
+  const currentEntries = [shared, makeEntry(2, 2, 'kept')];
+  const stale = [shared, makeEntry(2, 1, 'lost'), makeEntry(3, 1, 'lost'), makeEntry(4, 1, 'lost')];
   const a = member('a', { hardState, entries: currentEntries });
   const b = member('b', { hardState, entries: currentEntries });
   const c = member('c', { hardState, entries: stale });
@@ -162,13 +162,13 @@ t.test('conflicting entries are replaced by those of the leader (5.3)', async (t
 });
 
 t.test('a lost AppendEntries is sent again after the next heartbeat', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   memberById(rafts, 'a').append([bytes('x')]);
-  exchange(rafts, (message) => message.type !== 'appendEntries');
+  deliverAll(rafts, (message) => message.type !== 'appendEntries');
   t.equal(memberById(rafts, 'a').log.commit, 1);
   for (let tick = 0; tick < 4; tick += 1) {
     memberById(rafts, 'a').tick();
-    exchange(rafts);
+    deliverAll(rafts);
   }
   t.strictSame(
     rafts.map((raft) => raft.log.commit),
@@ -177,7 +177,7 @@ t.test('a lost AppendEntries is sent again after the next heartbeat', async (t) 
 });
 
 t.test('a leader that hears from no majority steps down (check-quorum)', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const a = memberById(rafts, 'a');
   for (let tick = 0; tick < 21; tick += 1) {
     a.tick();
@@ -187,7 +187,7 @@ t.test('a leader that hears from no majority steps down (check-quorum)', async (
 });
 
 t.test('a read is served after a majority has confirmed the leader (ReadIndex)', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const a = memberById(rafts, 'a');
   a.readIndex(7);
   const ready = a.takeReady(true);
@@ -198,7 +198,7 @@ t.test('a read is served after a majority has confirmed the leader (ReadIndex)',
 });
 
 t.test('a follower requests its read index from the leader', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const b = memberById(rafts, 'b');
   t.ok(b.readIndex(3));
   const readStates: unknown[] = [];
@@ -214,18 +214,18 @@ t.test('a follower requests its read index from the leader', async (t) => {
 });
 
 t.test('a former leader that returns learns the new term', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const [a, b, c] = [memberById(rafts, 'a'), memberById(rafts, 'b'), memberById(rafts, 'c')];
   for (let tick = 0; tick < 20; tick += 1) {
     b.tick();
     c.tick();
-    exchange([b, c]);
+    deliverAll([b, c]);
   }
   t.ok(b.role === 'leader' || c.role === 'leader');
   a.append([bytes('never committed')]);
   for (let tick = 0; tick < 3; tick += 1) {
     for (const raft of rafts) raft.tick();
-    exchange(rafts);
+    deliverAll(rafts);
   }
   t.equal(rafts.filter((raft) => raft.role === 'leader').length, 1);
   t.equal(a.term, b.term);
@@ -233,18 +233,18 @@ t.test('a former leader that returns learns the new term', async (t) => {
 });
 
 t.test('leadership is transferred immediately and without losing entries (3.10)', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const [a, b] = [memberById(rafts, 'a'), memberById(rafts, 'b')];
   a.append([bytes('x')]);
   t.equal(a.transferLeadership('b'), 'ok');
   t.equal(a.append([bytes('y')]), 'transferring');
-  exchange(rafts);
+  deliverAll(rafts);
   t.strictSame([a.role, b.role, b.term], ['follower', 'leader', 2]);
   t.strictSame(new Set(rafts.map((raft) => raft.log.commit)).size, 1);
 });
 
 t.test('a transfer to an unresponsive member is abandoned after an election timeout', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const a = memberById(rafts, 'a');
   t.equal(a.transferLeadership('nobody'), 'badTransferee');
   a.transferLeadership('c');
@@ -254,21 +254,21 @@ t.test('a transfer to an unresponsive member is abandoned after an election time
 });
 
 t.test('a leader with a stalled disk steps down, and does not campaign while it is stalled', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const a = memberById(rafts, 'a');
-  a.diskStalled(true);
+  a.setDiskStalled(true);
   live(rafts, 40);
   t.equal(rafts.filter((raft) => raft.role === 'leader').length, 1);
   t.not(a.role, 'leader');
-  a.diskStalled(false);
-  memberById(rafts, 'b').diskStalled(true);
-  memberById(rafts, 'c').diskStalled(true);
+  a.setDiskStalled(false);
+  memberById(rafts, 'b').setDiskStalled(true);
+  memberById(rafts, 'c').setDiskStalled(true);
   live(rafts, 60);
   t.equal(a.role, 'leader');
 });
 
 t.test('during a disk write, a follower replies to heartbeats and delays acknowledgements', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const b = memberById(rafts, 'b');
   const heartbeat = { type: 'heartbeat' as const, from: 'a', to: 'b', term: 1, commit: 1, round: 9 };
   const appendMessage = {
@@ -280,7 +280,7 @@ t.test('during a disk write, a follower replies to heartbeats and delays acknowl
     prevTerm: 1,
     commit: 1,
   };
-  b.step({ ...appendMessage, entries: [entry(2, 1, 'x')] });
+  b.step({ ...appendMessage, entries: [makeEntry(2, 1, 'x')] });
   b.step(heartbeat);
   const ready = b.takeReady(false);
   t.strictSame([ready.entries, ready.hardState, ready.messagesAfterPersist], [[], undefined, []]);
@@ -291,7 +291,7 @@ t.test('during a disk write, a follower replies to heartbeats and delays acknowl
 
 t.test('a leader serves reads without heartbeats until its lease expires', async (t) => {
   let nowMs = 0;
-  const rafts = electedGroup({ leaseMs: 80, nowMs: () => nowMs });
+  const rafts = createElectedGroup({ leaseMs: 80, nowMs: () => nowMs });
   const a = memberById(rafts, 'a');
   live(rafts, 1);
   nowMs += 79;
@@ -307,7 +307,7 @@ t.test('a leader serves reads without heartbeats until its lease expires', async
 });
 
 t.test('followers reply only to heartbeats whose replies are needed', async (t) => {
-  const rafts = electedGroup();
+  const rafts = createElectedGroup();
   const counts = { heartbeat: 0, heartbeatReply: 0 };
   const countMessage = ({ type }: RaftMessage) => {
     if (type === 'heartbeat' || type === 'heartbeatReply') counts[type] += 1;

@@ -41,7 +41,7 @@ async function simulated<T>(
 const openWal = (world: World) => Wal.open(world.disk, '/wal', silentTelemetry(world, 'etcd-raft', 'test').log);
 const segment = '/wal/0000000000000001.wal';
 
-async function fill(world: World, count: number): Promise<void> {
+async function writeEntries(world: World, count: number): Promise<void> {
   const { wal } = await openWal(world);
   for (let index = 1; index <= count; index += 1) await wal.append({ hardState, entries: [entry(index)] });
   await wal.close();
@@ -49,7 +49,7 @@ async function fill(world: World, count: number): Promise<void> {
 
 t.test('appended entries survive a restart; a later entry replaces those from its index on', async (t) => {
   const contents = await simulated(1, async (world) => {
-    await fill(world, 5);
+    await writeEntries(world, 5);
     const { wal } = await openWal(world);
     await wal.append({ hardState: { ...hardState, term: 2 }, entries: [entry(4, 2)] });
     return (await openWal(world)).contents;
@@ -74,7 +74,7 @@ async function writtenBytes(world: World): Promise<number> {
 t.test('the incomplete end of a log after a crash is removed, and appending continues', async (t) => {
   for (const removedBytes of [1, 23, 24, 60, 200]) {
     const contents = await simulated(removedBytes, async (world) => {
-      await fill(world, 3);
+      await writeEntries(world, 3);
       const file = await world.disk.open(segment);
       await file.truncate((await writtenBytes(world)) - removedBytes);
       const { wal } = await openWal(world);
@@ -94,7 +94,7 @@ t.test('the incomplete end of a log after a crash is removed, and appending cont
 });
 
 t.test('segments are preallocated, and a full segment is truncated after its last frame', async (t) => {
-  const { sizes, full, written, count } = await simulated(1, async (world) => {
+  const { sizes, fileBytes, written, count } = await simulated(1, async (world) => {
     const { wal } = await openWal(world);
     const file = await world.disk.open(segment);
     const sizes = new Set<number>();
@@ -108,25 +108,25 @@ t.test('segments are preallocated, and a full segment is truncated after its las
     const { contents } = await openWal(world);
     return {
       sizes,
-      full: await file.size(),
+      fileBytes: await file.size(),
       written: await writtenBytes(world),
       count: contents.entries.length,
     };
   });
   t.equal(sizes.size, 1);
-  t.equal(full, written);
+  t.equal(fileBytes, written);
   t.equal(count, 102);
 });
 
 t.test('a damaged record before an intact one is refused, with file, offset and advice', async (t) => {
-  const damaged = simulated(1, async (world) => {
-    await fill(world, 5);
+  const openAttempt = simulated(1, async (world) => {
+    await writeEntries(world, 5);
     const file = await world.disk.open(segment);
     await file.write(300, [new Uint8Array([1, 2, 3, 4])]);
     return openWal(world);
   });
-  await t.rejects(damaged, WalCorruptionError);
-  await t.rejects(damaged, /0000000000000001\.wal is damaged at byte \d+.*kubelab replace/);
+  await t.rejects(openAttempt, WalCorruptionError);
+  await t.rejects(openAttempt, /0000000000000001\.wal is damaged at byte \d+.*kubelab replace/);
 });
 
 t.test('after a crash during an unsynced write, all acknowledged data are found', async (t) => {

@@ -37,7 +37,7 @@ export interface Source {
   /** Aborts when the component is removed from the cluster, or history-0 stops. */
   readonly over: AbortSignal;
   /** Reports changes of the connection (see DialOptions) until the returned function is called. */
-  follow(listener: (event: 'opened' | 'refused' | ConnectionLoss, machine?: string) => void): () => void;
+  onConnectionChange(listener: (event: 'opened' | 'refused' | ConnectionLoss, machine?: string) => void): () => void;
 }
 
 /** The components that the cluster has at the moment. */
@@ -47,7 +47,7 @@ export interface Sources {
    * Runs `work` for every current component, and for every component that is added later. Resolves when
    * history-0 stops and all work has finished.
    */
-  each(work: (source: Source) => Promise<void>): Promise<void>;
+  runForEach(work: (source: Source) => Promise<void>): Promise<void>;
 }
 
 export interface RecorderContext {

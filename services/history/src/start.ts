@@ -7,7 +7,7 @@ import {
   withDataDirectory,
 } from '@kubelab/component';
 import type { HistoryStatus } from '@kubelab/history/status';
-import { derived, type MayChange, serveWire, type UnaryHandler, type WireService } from '@kubelab/wire';
+import { mapLiveValue, type MayChange, serveWire, type UnaryHandler, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { recordDecisions } from './changes/decisions.js';
 import { recordLastKnown } from './changes/last-known.js';
@@ -61,7 +61,7 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   const folder = await DataFolder.open(world, telemetry.log, config.dataDirectory, config.limits);
   const gaps = await Gaps.open(folder, telemetry.metrics);
   const stop = new AbortController();
-  const addresses = derived(config.components, (others) => ({
+  const addresses = mapLiveValue(config.components, (others) => ({
     ...others,
     [config.name]: localDialAddress(config.listen),
   }));
@@ -87,10 +87,10 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   const changeRecorder = await recordChanges(context);
   started.push(changeRecorder, await recordServices(context, api, changeRecorder.changes));
   started.push(recordLastKnown(context, api, changeRecorder.changes));
-  const services = [config.debug, historyService(api, started)];
+  const services = [config.debug, createHistoryService(api, started)];
   const server = await serveWire(wire, { address: config.listen, tls, services });
   const sinks = Object.assign({}, ...started.map(({ lanes }) => lanes));
-  const collectionTask = sources.each((source) => collectJournal({ ...context, sinks }, source));
+  const collectionTask = sources.runForEach((source) => collectJournal({ ...context, sinks }, source));
   const tidyTimer = world.timers.setInterval(() => void folder.tidy(), tidyEveryMs);
   let stopped: Promise<void> | undefined;
   const shutDown = async () => {
@@ -112,7 +112,7 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
 }
 
 /** Any client with a certificate of the cluster may call this service. The methods check permissions. */
-function historyService(api: ApiTransport, started: readonly Recorder[]): WireService {
+function createHistoryService(api: ApiTransport, started: readonly Recorder[]): WireService {
   const unary: Record<string, UnaryHandler> = {};
   for (const [name, method] of started.flatMap(({ methods }) => Object.entries(methods)))
     unary[`history.${name}`] = async ({ head }, { peer, signal }) => {

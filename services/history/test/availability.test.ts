@@ -9,7 +9,7 @@ import { atSecond, components, incidentReports, stall, createStep } from './evid
 import { traffic } from './traffic.js';
 
 const primary = { timeMs: atSecond(-100), pods: ['default/db-0'], nodes: ['node-1'] };
-const db = (overrides: Partial<ServiceAvailability> = {}): ServiceAvailability[] => [
+const dbService = (overrides: Partial<ServiceAvailability> = {}): ServiceAvailability[] => [
   {
     service: 'default/db',
     endpoints: [{ timeMs: atSecond(-100), ready: 1 }],
@@ -21,7 +21,7 @@ const db = (overrides: Partial<ServiceAvailability> = {}): ServiceAvailability[]
 /** The step with which a component reports that it was paused from second 0 to 8. */
 const pause = (name: string) => [createStep(0, name, 'component.stalled', { untilMs: atSecond(8) })];
 /** An injected fault that lasts from second 0 to 30. */
-const fault = (overrides: Partial<StepRecord>) => [
+const faultSteps = (overrides: Partial<StepRecord>) => [
   createStep(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...overrides }),
   createStep(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
 ];
@@ -40,21 +40,21 @@ function firstReport(...input: Parameters<typeof incidentReports>) {
 }
 
 t.test('a Service is up only while successes are observed', async (t) => {
-  const idle = firstReport(apiOutage, db());
+  const idle = firstReport(apiOutage, dbService());
   t.match(idle.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
   t.strictSame(idle.statesOf('service/default/db'), ['not-observed 0']);
-  const fading = firstReport(apiOutage, db({ connections: traffic(-5, 2) }));
-  t.match(fading.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
-  t.strictSame(fading.statesOf('service/default/db'), ['up 0', 'not-observed 2']);
+  const stoppedTrafficReport = firstReport(apiOutage, dbService({ connections: traffic(-5, 2) }));
+  t.match(stoppedTrafficReport.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
+  t.strictSame(stoppedTrafficReport.statesOf('service/default/db'), ['up 0', 'not-observed 2']);
   t.match(
-    firstReport(apiOutage, db({ connections: traffic(-5, 20) })).noticed,
+    firstReport(apiOutage, dbService({ connections: traffic(-5, 20) })).noticed,
     /Service db: .*; connections succeeded\. .* does not rule out application errors/,
   );
 });
 
 t.test('a Service is down if client operations fail, even if connections succeed', async (t) => {
   const observations = traffic(2, 9, { method: 'client', failed: 5 });
-  const { noticed, statesOf } = firstReport(apiOutage, db({ connections: traffic(-5, 20), observations }));
+  const { noticed, statesOf } = firstReport(apiOutage, dbService({ connections: traffic(-5, 20), observations }));
   t.match(noticed, 'Service db had failed requests');
   t.strictSame(statesOf('service/default/db'), ['up 0', 'down 2', 'up 9']);
 });
@@ -64,7 +64,7 @@ t.test('each port has its own states', async (t) => {
     ...traffic(-5, 40, { port: 'metrics' }),
     ...traffic(0, 30, { port: 'sql', failed: 1 }),
   ];
-  const { noticed, statesOf, outcome } = firstReport(fault({}), db({ connections }));
+  const { noticed, statesOf, outcome } = firstReport(faultSteps({}), dbService({ connections }));
   t.match(noticed, /^Service db \(port sql\) was down for 30\.0 s/);
   t.strictSame(statesOf('service/default/db', 'metrics'), ['up 0']);
   t.match(outcome, /^presumed recovered/, 'another port does not confirm the recovery');
@@ -72,19 +72,19 @@ t.test('each port has its own states', async (t) => {
 
 t.test('a recovery is only presumed until a successful connection is observed', async (t) => {
   const stalls = traffic(0, 30, { method: 'sockets', failed: 1 });
-  const partition = fault({ pods: primary.pods });
-  t.match(firstReport(partition, db({ observations: stalls })), {
+  const partition = faultSteps({ pods: primary.pods });
+  t.match(firstReport(partition, dbService({ observations: stalls })), {
     noticed: /^Service db was down for 30\.0 s: TCP connections stalled\./,
     outcome: /^presumed recovered after 30\.0 s: no successful connection/,
   });
   t.equal(
-    firstReport(partition, db({ observations: stalls, connections: traffic(31, 32) })).outcome,
+    firstReport(partition, dbService({ observations: stalls, connections: traffic(31, 32) })).outcome,
     'recovered after 30.0 s',
   );
 });
 
 t.test('a paused load balancer makes published Services unreachable', async (t) => {
-  const { noticed, statesOf } = firstReport(pause('load-balancer-0'), db({ connections: traffic(-5, 20) }), {
+  const { noticed, statesOf } = firstReport(pause('load-balancer-0'), dbService({ connections: traffic(-5, 20) }), {
     components: [...components, 'load-balancer-0'],
   });
   t.match(noticed, /^Published Services were unreachable for 8\.0 s\./);
@@ -97,17 +97,17 @@ t.test('a disconnected load balancer is assumed to fail midway through the possi
     earliestMs: atSecond(0),
     inferred: true,
   });
-  const { startMs } = firstReport([unresponsive, createStep(10, 'load-balancer-0', 'component.answering')], db(), {
+  const { startMs } = firstReport([unresponsive, createStep(10, 'load-balancer-0', 'component.answering')], dbService(), {
     components: [...components, 'load-balancer-0'],
   });
   t.equal(startMs, atSecond(0.75));
 });
 
 t.test('a frozen pod is down, although the kernel accepts its connections', async (t) => {
-  const service = db({ connections: traffic(-5, 40) });
+  const service = dbService({ connections: traffic(-5, 40) });
   t.match(firstReport(pause('node-1'), service).noticed, /^Service db was down for 8\.0 s.* through node-1 hung/);
   t.match(
-    firstReport(fault({ pods: primary.pods, sendsSignals: true }), service).noticed,
+    firstReport(faultSteps({ pods: primary.pods, sendsSignals: true }), service).noticed,
     /^Service db was down for 30/,
   );
   const command = createStep(0, 'supervisor', 'command.given', { subject: 'command/pause', targets: ['node-1'] });
@@ -116,7 +116,7 @@ t.test('a frozen pod is down, although the kernel accepts its connections', asyn
     /down|hung/,
     'only the kubelet is paused',
   );
-  const serving = db({ observations: traffic(-5, 40, { method: 'sockets' }) });
+  const serving = dbService({ observations: traffic(-5, 40, { method: 'sockets' }) });
   t.notMatch(
     firstReport(pause('node-1'), serving).noticed,
     'was down',
@@ -127,12 +127,12 @@ t.test('a frozen pod is down, although the kernel accepts its connections', asyn
 t.test('the outage of a primary lasts from the loss of its node until the switchover', async (t) => {
   const kill = { subject: 'command/kill', targets: ['node-1'], includesPods: true };
   const backends = [primary, { timeMs: atSecond(27), pods: ['default/db-1'], nodes: ['node-2'] }];
-  const { noticed, notes, steps } = firstReport([createStep(0, 'supervisor', 'command.given', kill)], db({ backends }));
+  const { noticed, notes, steps } = firstReport([createStep(0, 'supervisor', 'command.given', kill)], dbService({ backends }));
   t.match(noticed, /^Service db was down for 27\.0 s/);
   t.strictSame(notes, ['Service db switched to db-1 after 27.0 s.']);
   t.match(steps.at(-1), { kind: 'service.switched', isMain: true, causes: [{ rule: 'switchover' }] });
   const podCreatedStep = createStep(25, 'controller-manager-0', 'pod.created', { subject: 'pod/default/db-1' });
-  const replaced = firstReport([createStep(0, 'supervisor', 'command.given', kill), podCreatedStep], db({ backends }));
+  const replaced = firstReport([createStep(0, 'supervisor', 'command.given', kill), podCreatedStep], dbService({ backends }));
   t.match(replaced.noticed, /^Service db was down for 27\.0 s/);
   t.notOk(replaced.notes?.length, 'a pod that a rollout has created is not a switchover');
 });
@@ -181,13 +181,13 @@ t.test('the report of a broken workload names its Service that never had a pod',
     subject: 'deployment/default/db',
     title: 'db is stuck',
   });
-  const empty = db({ endpoints: [{ timeMs: atSecond(-4), ready: 0 }], backends: [] });
-  t.match(firstReport([stuck], empty).noticed, 'Service db had no ready pod');
-  t.notMatch(firstReport(apiOutage, empty).noticed, 'Service db');
+  const emptyService = dbService({ endpoints: [{ timeMs: atSecond(-4), ready: 0 }], backends: [] });
+  t.match(firstReport([stuck], emptyService).noticed, 'Service db had no ready pod');
+  t.notMatch(firstReport(apiOutage, emptyService).noticed, 'Service db');
 });
 
 t.test('a second API stall is reported separately from the first recovery', async (t) => {
-  t.match(firstReport([...fault({ targets: ['etcd-raft-0'] }), ...stall(0, 1), ...stall(10, 14)]), {
+  t.match(firstReport([...faultSteps({ targets: ['etcd-raft-0'] }), ...stall(0, 1), ...stall(10, 14)]), {
     noticed: 'API writes stalled for 1.0 s, and later for another 4.0 s.',
     outcome: 'recovered after 1.0 s, with a later relapse',
   });
@@ -198,7 +198,7 @@ t.test('a timeline that is too long drops successful periods but keeps every out
     traffic(4 * index, 4 * index + 1, index % 2 === 0 ? { failed: 1 } : {}),
   ).flat();
   const intervals =
-    firstReport(fault({}).slice(0, 1), db({ connections })).effect?.timelines?.[1]?.intervals ?? [];
+    firstReport(faultSteps({}).slice(0, 1), dbService({ connections })).effect?.timelines?.[1]?.intervals ?? [];
   const stateAt = ({ fromMs }: ConnectionCount) =>
     intervals.findLast((interval) => interval.fromMs <= fromMs)?.state;
   t.ok(intervals.length <= 20);
@@ -219,7 +219,7 @@ t.test('a Service with stalled sockets is degraded if a pod is unaffected, other
     observations: traffic(0, 30, { method: 'sockets', failed: 1 }),
   };
   const impact = (...pods: string[]) =>
-    firstReport(fault({ pods: primary.pods }), db({ ...samples, backends: [{ ...primary, pods }] })).noticed;
+    firstReport(faultSteps({ pods: primary.pods }), dbService({ ...samples, backends: [{ ...primary, pods }] })).noticed;
   t.match(impact('default/db-0'), /^Service db was down/);
   t.match(impact('default/db-0', 'default/db-1'), /^Service db was degraded/);
 });
@@ -231,7 +231,7 @@ t.test('an outage that only a readiness probe has noticed gets a lower and an up
     createStep(0.1, 'history-0', 'app.failing', { subject }),
     createStep(19.1, 'history-0', 'app.recovered', { subject }),
   ];
-  const service = db({
+  const service = dbService({
     endpoints: [-100, 0.1, 19.1].map((second, index) => ({ timeMs: atSecond(second), ready: (index + 1) % 2 })),
     backends: [primary, { timeMs: atSecond(0.1), pods: [], nodes: [] }, { ...primary, timeMs: atSecond(19.1) }],
     connections: traffic(-20, 0),
@@ -239,9 +239,9 @@ t.test('an outage that only a readiness probe has noticed gets a lower and an up
   const { noticed, effect } = firstReport(records, service);
   t.match(noticed, /^Service db was down for 19\.0 s.* up to 25\.1 s, counted from its last successful/);
   t.strictSame(effect?.services[0]?.possiblyDown, [{ fromMs: atSecond(-6), toMs: atSecond(0.1) }]);
-  const earlier = firstReport([createStep(-15, 'etcd-raft-0', 'component.ended'), ...records], service);
-  t.strictSame(earlier.statesOf(subject)?.slice(0, 3), ['up -15', 'not-observed -6', 'down 0']);
-  t.match(earlier.noticed, 'Service db had no ready pod for 19.0 s (not attributed to this incident).');
+  const earlierIncident = firstReport([createStep(-15, 'etcd-raft-0', 'component.ended'), ...records], service);
+  t.strictSame(earlierIncident.statesOf(subject)?.slice(0, 3), ['up -15', 'not-observed -6', 'down 0']);
+  t.match(earlierIncident.noticed, 'Service db had no ready pod for 19.0 s (not attributed to this incident).');
 });
 
 t.test('a Service that waits for a missing scheduler belongs to the incident of the scheduler', async (t) => {
@@ -255,15 +255,15 @@ t.test('a Service that waits for a missing scheduler belongs to the incident of 
     createStep(21, 'history-0', 'app.recovered', { subject }),
   ];
   const endpoints = [-100, 6, 21].map((second, index) => ({ timeMs: atSecond(second), ready: (index + 1) % 2 }));
-  t.equal(incidentReports(records, db({ endpoints })).length, 1);
-  t.match(firstReport(records, db({ endpoints })).noticed, 'Service db was down for 15.0 s');
+  t.equal(incidentReports(records, dbService({ endpoints })).length, 1);
+  t.match(firstReport(records, dbService({ endpoints })).noticed, 'Service db was down for 15.0 s');
 });
 
 t.test('an endpoint that was replaced does not explain a later outage', async (t) => {
   const causes = [{ kind: 'fault.injected', subject: 'fault/f1' }] as const;
   const endpoint = { subject: 'endpoint/default/db/db-0', causes };
   const loss = [
-    ...fault({ targets: ['scheduler-0'] }),
+    ...faultSteps({ targets: ['scheduler-0'] }),
     createStep(1, 'controller-manager-0', 'endpoint.removed', endpoint),
     createStep(20, 'history-0', 'app.failing', { subject: 'service/default/db' }),
   ];

@@ -3,7 +3,7 @@ import t from 'tap';
 import { blame } from '../src/diagnosis/blame.js';
 import { toEdits } from '../src/diagnosis/edits.js';
 import { formatFieldChanges } from '../src/diagnosis/words.js';
-import { evidenceOf } from './diagnosis-evidence.js';
+import { createFakeEvidence } from './diagnosis-evidence.js';
 
 const webDeployment = { kind: 'Deployment', namespace: 'shop', name: 'web' };
 
@@ -39,7 +39,7 @@ function createChange(revision: number, args: string, readyReplicas?: number): C
 
 async function findBlamedFields(...records: ChangeRecord[]): Promise<string[]> {
   const nowMs = 600_000;
-  const evidence = evidenceOf([], { nowMs, edits: async () => toEdits(records, nowMs) });
+  const evidence = createFakeEvidence([], { nowMs, edits: async () => toEdits(records, nowMs) });
   return (await blame(evidence, { ...webDeployment, fields: /args/ })).flatMap(formatFieldChanges);
 }
 

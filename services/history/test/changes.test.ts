@@ -144,7 +144,7 @@ scenario(
 scenario('changes are filtered, paged by time and followed, also if they arrive late', async (fixture) => {
   const { t, apiserverA, apiserverB, recordChange, settle, queryHistory, clock } = fixture;
   const startMs = clock.nowMs();
-  const find = async (query: object) =>
+  const findRevisions = async (query: object) =>
     revisionsOf((await queryHistory<ChangeList>('changes', query)).changes);
   for (const revision of [2, 3, 4, 5]) {
     await settle();
@@ -155,16 +155,16 @@ scenario('changes are filtered, paged by time and followed, also if they arrive 
   const { position } = await queryHistory<ChangeList>('changes');
   recordChange(apiserverB, 1, { timeMs: startMs });
   await settle();
-  t.strictSame(await find({ after: position }), [1]);
+  t.strictSame(await findRevisions({ after: position }), [1]);
   const page = await queryHistory<ChangeList>('changes', { limit: 2 });
   t.strictSame(
     [revisionsOf(page.changes), page.more > 0, page.oldestMs],
     [[4, 5], true, Math.floor(startMs)],
   );
-  t.strictSame(await find({ untilMs: (page.changes[0]?.timeMs ?? 0) - 1 }), [1, 2, 3]);
-  t.strictSame(await find({ kind: 'Deployment' }), [3]);
-  t.strictSame(await find({ namespace: 'default', afterRevision: 2 }), [4, 5]);
-  t.strictSame(await find({ without: ['pods'] }), [3]);
+  t.strictSame(await findRevisions({ untilMs: (page.changes[0]?.timeMs ?? 0) - 1 }), [1, 2, 3]);
+  t.strictSame(await findRevisions({ kind: 'Deployment' }), [3]);
+  t.strictSame(await findRevisions({ namespace: 'default', afterRevision: 2 }), [4, 5]);
+  t.strictSame(await findRevisions({ without: ['pods'] }), [3]);
   t.strictSame(
     revisionsOf((await queryHistory<RolloutList>('rollouts', { sinceMs: startMs })).rollouts),
     [3],
@@ -173,7 +173,7 @@ scenario('changes are filtered, paged by time and followed, also if they arrive 
   // After an etcd restore, revision numbers restart from an earlier value.
   recordChange(apiserverA, 2, { timeMs: clock.nowMs() + 60_000 });
   await settle();
-  t.strictSame(await find({}), [1, 2, 3, 4, 5, 2]);
+  t.strictSame(await findRevisions({}), [1, 2, 3, 4, 5, 2]);
   await t.rejects(queryHistory('changes', { limit: 2_001 }), { code: 'invalidArgument' });
 });
 
@@ -187,18 +187,18 @@ scenario('an answer with large objects is cut', async ({ t, apiserverA, recordCh
 });
 
 scenario('Events are found after they have expired', async ({ t, apiserverA, recordChange, settle, queryHistory }) => {
-  const event = (name: string, podUid: string, count: number) => ({
+  const createEventChange = (name: string, podUid: string, count: number) => ({
     resource: 'events',
     name,
     uid: name,
     object: { involvedObject: { kind: 'Pod', name: 'web', uid: podUid }, count },
   });
-  recordChange(apiserverA, 1, event('pulled', 'first', 1));
+  recordChange(apiserverA, 1, createEventChange('pulled', 'first', 1));
   await settle();
-  recordChange(apiserverA, 2, event('pulled', 'first', 2));
+  recordChange(apiserverA, 2, createEventChange('pulled', 'first', 2));
   await settle();
-  recordChange(apiserverA, 3, event('started', 'second', 7));
-  recordChange(apiserverA, 4, { ...event('pulled', 'first', 2), type: 'deleted' });
+  recordChange(apiserverA, 3, createEventChange('started', 'second', 7));
+  recordChange(apiserverA, 4, { ...createEventChange('pulled', 'first', 2), type: 'deleted' });
   await settle();
   const queryEventCounts = async (query: object) =>
     (await queryHistory<EventList>('events', query)).events.map(({ event }) => event.count);

@@ -6,7 +6,7 @@ import { lookUpKind, noRecordedEvidence } from '../src/diagnosis/evidence.js';
 import { refOf } from '../src/diagnosis/findings.js';
 
 /** Returns a fake `Evidence` for diagnosis tests, as if the cluster contained only these objects. */
-export function evidenceOf(objects: readonly KubeObject[], overrides: Partial<Evidence> = {}): Evidence {
+export function createFakeEvidence(objects: readonly KubeObject[], overrides: Partial<Evidence> = {}): Evidence {
   return {
     ...noRecordedEvidence,
     nowMs: 0,
@@ -42,6 +42,6 @@ export function editsOf(...versions: readonly (readonly [timeMs: number, object:
 }
 
 /** Returns a query function that selects the edits of the requested kind. */
-export function historyOf(edits: readonly Edit[]): Evidence['edits'] {
+export function createEditQuery(edits: readonly Edit[]): Evidence['edits'] {
   return async ({ kind }) => edits.filter(({ change }) => change.kind === kind);
 }

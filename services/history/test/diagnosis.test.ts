@@ -3,7 +3,7 @@ import t from 'tap';
 import { mentions } from '../src/diagnosis/blame.js';
 import type { Evidence } from '../src/diagnosis/contract.js';
 import { diagnose, type Target } from '../src/diagnosis/diagnose.js';
-import { evidenceOf } from './diagnosis-evidence.js';
+import { createFakeEvidence } from './diagnosis-evidence.js';
 
 const nowMs = 600_000;
 const metadata = {
@@ -34,7 +34,7 @@ async function findRootCauses(
   objects: readonly KubeObject[],
   overrides: Partial<Evidence> = {},
 ): Promise<string> {
-  const findings = await diagnose(evidenceOf(objects, { nowMs, ...overrides }), { ...metadata, kind });
+  const findings = await diagnose(createFakeEvidence(objects, { nowMs, ...overrides }), { ...metadata, kind });
   return findings
     .map(({ state, links }) => `${state}: ${links.at(-1)?.kind} ${links.at(-1)?.text}`)
     .join('\n');

@@ -3,7 +3,7 @@
 import type { Availability } from '@kubelab/history/availability';
 import { renderIncidentHtml } from '@kubelab/history/incident-file';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
-import { failureOf } from '@kubelab/telemetry';
+import { failureCauseOf } from '@kubelab/telemetry';
 import t from 'tap';
 import { encodeBlock } from '../src/storage/block.js';
 import { runner, simulatedHistory } from './simulated.js';
@@ -19,7 +19,7 @@ async function setUp() {
   const startComponent = async (name: string) => {
     const { tracer } = await run(startSource(name));
     const step = { subject: `component/${name}`, text: 'starts' } as const;
-    tracer.recordStep({ kind: 'component.started', ...step, causes: [failureOf(name)] });
+    tracer.recordStep({ kind: 'component.started', ...step, causes: [failureCauseOf(name)] });
     tracer.recordStep({ kind: 'component.ready', ...step });
   };
   for (const name of componentNames) await startComponent(name);

@@ -1,7 +1,7 @@
 // Tests how events are grouped into incidents. An overload episode is an incident caused by a CPU shortage.
 // Times are in seconds.
 
-import { failureOf, type StepRecord } from '@kubelab/telemetry';
+import { failureCauseOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { lastIncident } from '../src/incidents/last-incident.js';
 import { atSecond, incidentReports, createStep, suspects } from './evidence.js';
@@ -51,7 +51,7 @@ t.test('a failure during a CPU overload becomes a separate incident', async (t) 
     createStep(5, 'supervisor', 'command.given', {
       subject: 'command/kill',
       targets: ['scheduler-0'],
-      causes: [failureOf('scheduler-0')],
+      causes: [failureCauseOf('scheduler-0')],
     }),
     createStep(5, 'node-1', 'container.crashed', { subject: 'pod/default/web', ...suspects('scheduler-0') }),
   ]) {
@@ -71,7 +71,7 @@ t.test('lastIncident prefers a failure to an overload or symptom that follows sh
 t.test('a component that is killed again before it is ready has one incident', async (t) => {
   const kills = [0, 10, 90].flatMap((second) => [
     createStep(second, 'apiserver-0', 'component.ended'),
-    createStep(second + 5, 'apiserver-0', 'component.started', { causes: [failureOf('apiserver-0')] }),
+    createStep(second + 5, 'apiserver-0', 'component.started', { causes: [failureCauseOf('apiserver-0')] }),
   ]);
   t.strictSame(
     incidentReports(kills).map(({ down }) => down),

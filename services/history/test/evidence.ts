@@ -4,7 +4,7 @@
 import { deepStrictEqual } from 'node:assert';
 import type { ServiceAvailability } from '@kubelab/history/availability';
 import { violatedInvariants } from '@kubelab/history/invariants';
-import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
+import { failureCauseOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import { explain } from '../src/incidents/explain.js';
 import type { Evidence } from '../src/incidents/model/evidence.js';
 
@@ -52,7 +52,7 @@ export function stall(from: number, to: number, servers = ['apiserver-0', 'apise
 
 /** Returns the step fields that name the failures of these components as inferred causes. */
 export const suspects = (...names: string[]) => ({
-  causes: names.map((name) => ({ ...failureOf(name), inferred: true }) as const),
+  causes: names.map((name) => ({ ...failureCauseOf(name), inferred: true }) as const),
 });
 
 /** Returns the incidents at second 200, and asserts their invariants. */

@@ -8,7 +8,7 @@ import { diagnose, type Target } from '../src/diagnosis/diagnose.js';
 import { isProblem } from '../src/diagnosis/findings.js';
 import { withStrandedClients } from '../src/diagnosis/stranded-clients.js';
 import { type OutageContext, outageOf } from '../src/services/outage-rules.js';
-import { evidenceOf } from './diagnosis-evidence.js';
+import { createFakeEvidence } from './diagnosis-evidence.js';
 
 const nowMs = 600_000;
 const secondsAgo = (seconds: number) => new Date(nowMs - seconds * 1_000).toISOString();
@@ -50,7 +50,7 @@ const warning = (message: string) =>
   createObject('Event', { involvedObject: { uid: 'a' }, reason: 'Unhealthy', message });
 
 async function findingOf(kind: Target['kind'], objects: readonly KubeObject[], traffic: Traffic = {}) {
-  const evidence = evidenceOf([node, ...objects], { nowMs, traffic: async () => traffic });
+  const evidence = createFakeEvidence([node, ...objects], { nowMs, traffic: async () => traffic });
   const target = { ...metadata, kind };
   const [finding] = await diagnose(evidence, target);
   if (finding === undefined) throw new Error('there is no finding');
@@ -111,7 +111,7 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
     const context = {
       target,
       nowMs,
-      doubtedMs: lostMs,
+      suspectedSinceMs: lostMs,
       lostMs,
       traffic: traffic(lostMs),
       isRollingOut: false,
@@ -120,10 +120,10 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
   };
   const steady = (lostMs: number) => ({ succeededMs: lostMs });
   const refusedTraffic = (lostMs: number) => ({ failures: { count: 9, denied: 0, fromMs: lostMs, toMs: nowMs } });
-  const failing = (lostMs: number) => ({ ...steady(lostMs), ...refusedTraffic(lostMs) });
-  t.ok(isReported(stuck, 3, failing));
-  t.notOk(isReported(starting, 8, failing), 'a normal replacement');
-  t.ok(isReported(starting, 11, failing));
+  const failingTraffic = (lostMs: number) => ({ ...steady(lostMs), ...refusedTraffic(lostMs) });
+  t.ok(isReported(stuck, 3, failingTraffic));
+  t.notOk(isReported(starting, 8, failingTraffic), 'a normal replacement');
+  t.ok(isReported(starting, 11, failingTraffic));
   t.ok(
     isReported(starting, 11, steady),
     'earlier traffic is enough, because refused connections may go uncounted',
@@ -136,7 +136,7 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
     isReported(starting, 30, refusedTraffic),
     'the Service has had no successful connection since the cluster started',
   );
-  t.notOk(isReported(starting, 30, failing, { followsFault: true }), 'the fault has its own incident');
+  t.notOk(isReported(starting, 30, failingTraffic, { followsFault: true }), 'the fault has its own incident');
   t.notOk(
     isReported(stuck, 30, () => ({})),
     'no clients',
@@ -155,7 +155,7 @@ t.test('after history-0 restarts, an old change is not blamed for failing connec
     fields: [],
   } as const;
   const traffic = { failures: { count: 9, denied: 0, fromMs: nowMs - 5_000, toMs: nowMs } };
-  const context = { target, nowMs, doubtedMs: nowMs, lostMs: undefined, traffic, isRollingOut: false };
+  const context = { target, nowMs, suspectedSinceMs: nowMs, lostMs: undefined, traffic, isRollingOut: false };
   const blamedChangeCount = (trafficSinceMs: number, isInferred: boolean) =>
     outageOf(
       { state: 'broken', links: [], changes: [{ ...change, isInferred }] },

@@ -1,7 +1,7 @@
 // Generates sequences of failures that incremental.long.test.ts replays through the incident tracker.
 
 import type { ConnectionCount } from '@kubelab/history/availability';
-import { failureOf, type StepRecord } from '@kubelab/telemetry';
+import { failureCauseOf, type StepRecord } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import { pointsIn } from '../src/incidents/availability/readiness.js';
 import type { Evidence } from '../src/incidents/model/evidence.js';
@@ -16,7 +16,7 @@ const serviceSubject = 'service/default/web';
 function restart(name: string, second: number): StepRecord[] {
   return [
     createStep(second, name, 'component.ended'),
-    createStep(second + 2, name, 'component.started', { causes: [failureOf(name)] }),
+    createStep(second + 2, name, 'component.started', { causes: [failureCauseOf(name)] }),
     createStep(second + 3, name, 'component.ready'),
   ];
 }
@@ -44,7 +44,7 @@ const briefFailures: readonly Failure[] = [
     ...restart('scheduler-0', second),
     createStep(second + 0.1, 'scheduler-1', 'lease.holderLost', {
       subject: 'lease/s',
-      causes: [failureOf('scheduler-0')],
+      causes: [failureCauseOf('scheduler-0')],
     }),
     createStep(second + 0.2, 'scheduler-1', 'lease.acquired', { subject: 'lease/s' }),
   ],
@@ -97,11 +97,11 @@ export function randomSchedule(
     const succeeded = endpoints.findLast(({ timeMs }) => timeMs <= fromMs)?.ready ?? 0;
     return { port: 'http', fromMs, toMs: fromMs + 100, succeeded, failed: 1 - succeeded };
   });
-  const delayMs = () => (random.next() < lateShare ? random.int(200_000) : 0);
+  const randomDelayMs = () => (random.next() < lateShare ? random.int(200_000) : 0);
   return {
     startSeconds,
     arrivals: records
-      .map((record) => ({ record, arrivalMs: (record.untilMs ?? record.timeMs) + delayMs() }))
+      .map((record) => ({ record, arrivalMs: (record.untilMs ?? record.timeMs) + randomDelayMs() }))
       .sort((a, b) => a.arrivalMs - b.arrivalMs),
     surroundings: clusterEvidenceFrom({
       components,

@@ -3,7 +3,7 @@
 import type { ServiceAvailability } from '@kubelab/history/availability';
 import { renderIncidentHtml } from '@kubelab/history/incident-file';
 import { summaryOf } from '@kubelab/history/incident-summary';
-import { failureOf, type StepRecord } from '@kubelab/telemetry';
+import { failureCauseOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { atSecond, components, incidentReports, stall, createStep } from './evidence.js';
 import { traffic } from './traffic.js';
@@ -32,7 +32,7 @@ function firstReport(...input: Parameters<typeof incidentReports>) {
 }
 
 /** An injected fault that lasts from second 0 to 30. */
-const fault = (overrides: Partial<StepRecord>) => [
+const faultSteps = (overrides: Partial<StepRecord>) => [
   createStep(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...overrides }),
   createStep(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
 ];
@@ -41,17 +41,17 @@ const outage = (name: string, seconds: number) => [
   createStep(seconds - 1, name, 'component.started'),
   createStep(seconds, name, 'component.ready'),
 ];
-const failing = (from: number, to: number) => ({ connections: traffic(from, to, { failed: 1 }) });
+const failingTraffic = (from: number, to: number) => ({ connections: traffic(from, to, { failed: 1 }) });
 const node1 = { targets: ['node-1'], includesPods: true };
 
 t.test('the impact has one line for each Service, worst first, and the caveats come last', async (t) => {
   const endpoints = [2, 1].map((ready, index) => ({ timeMs: atSecond(10 * index - 5), ready }));
-  const incident = firstReport(fault({}), [
+  const incident = firstReport(faultSteps({}), [
     createService('fine', [1], { connections: traffic(-5, 40) }),
     createService('idle', [1, 2]),
     createService('halved', [1, 2], { endpoints }),
     createService('short', [1], { connections: traffic(0, 5, { failed: 100 }) }),
-    createService('long', [1], failing(0, 20)),
+    createService('long', [1], failingTraffic(0, 20)),
   ]);
   t.strictSame(incident.impact, [
     'Service long was down for 20.0 s: at least 20 connections failed.',
@@ -79,8 +79,8 @@ t.test('no endpoint counts as ready while the whole cluster is down', async (t) 
 });
 
 t.test('the number of lines is bounded', async (t) => {
-  const many = Array.from({ length: 25 }, (_, index) => createService(`s${index}`, [1], failing(0, 25 - index)));
-  t.match(firstReport(fault({}), many).impact, {
+  const many = Array.from({ length: 25 }, (_, index) => createService(`s${index}`, [1], failingTraffic(0, 25 - index)));
+  t.match(firstReport(faultSteps({}), many).impact, {
     length: 12,
     10: 'Also down: Service s10, Service s11 and 13 others.',
   });
@@ -94,7 +94,7 @@ t.test('inference rules are shown only in the report with all steps', async (t) 
 
 t.test('a lossy link is named, and its impact is unknown', async (t) => {
   const services = [createService('db', [1], { connections: traffic(-5, 40) })];
-  t.match(firstReport(fault({ pods: ['default/db-1'] }), services).impact, [
+  t.match(firstReport(faultSteps({ pods: ['default/db-1'] }), services).impact, [
     'but the fault disrupted the network of the pod; the impact on clients is unknown.',
   ]);
 });
@@ -114,7 +114,7 @@ t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they
   t.match(firstReport(kill, services, { isCompose: false, hasNodeNetworks: true }), expected);
   t.match(firstReport([createStep(0, 'kube-proxy-1', 'component.stalled', { untilMs: atSecond(25) })], services), expected);
   t.equal(firstReport(kill.slice(0, 1), services).state, 'ongoing');
-  const partition = [...fault({ targets: ['kube-proxy-1'] }), createStep(1, 'kube-proxy-1', 'component.silent')];
+  const partition = [...faultSteps({ targets: ['kube-proxy-1'] }), createStep(1, 'kube-proxy-1', 'component.silent')];
   for (const [reason, incidents] of Object.entries({
     'another kube-proxy takes over': incidentReports(kill, services, { isCompose: false }),
     'the kernel forwards': incidentReports(kill, services, { isProxyInKernel: true }),
@@ -134,7 +134,7 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
   const webService = (overrides?: Partial<ServiceAvailability>) => [createService('web', [1], overrides)];
   t.equal(firstReport(restart, webService(), { nowMs: atSecond(60) }).state, 'ongoing', 'a ready kubelet is not enough');
   t.equal(firstReport(podReadySteps, webService()).recoveredMs, atSecond(70));
-  t.equal(firstReport(podReadySteps, webService(failing(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
+  t.equal(firstReport(podReadySteps, webService(failingTraffic(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
   t.equal(
     firstReport(podReadySteps, webService({ connections: traffic(60, 80) })).recoveredMs,
     atSecond(60),
@@ -149,18 +149,18 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
 
 t.test('failures of a partitioned client do not count as an outage of the Services it calls', async (t) => {
   const services = [
-    createService('kubernetes', [1], { ...failing(0, 20), backends: [] }),
-    createService('remote', [2], failing(0, 10)),
-    createService('local', [1], failing(0, 5)),
+    createService('kubernetes', [1], { ...failingTraffic(0, 20), backends: [] }),
+    createService('remote', [2], failingTraffic(0, 10)),
+    createService('local', [1], failingTraffic(0, 5)),
   ];
-  t.strictSame(firstReport(fault(node1), services).impact, [
+  t.strictSame(firstReport(faultSteps(node1), services).impact, [
     'Service local was down for 5.0 s: at least 5 connections failed.',
     'Connections from node-1 to the API (Service kubernetes) failed for 20.0 s.',
     'Connections from node-1 to Service remote failed for 10.0 s; its endpoints stayed ready.',
     'The API stayed up.',
   ]);
   t.match(
-    firstReport(fault({ pods: ['default/local-1'] }), services).impact[2],
+    firstReport(faultSteps({ pods: ['default/local-1'] }), services).impact[2],
     'from pod local-1 to Service remote',
   );
 });
@@ -168,7 +168,7 @@ t.test('failures of a partitioned client do not count as an outage of the Servic
 t.test('an injected power-off is described as such, not as the signals that simulate it', async (t) => {
   const causes = [{ kind: 'fault.injected', subject: 'fault/f1' }] as const;
   const records = [
-    ...fault({ ...node1, sendsSignals: true, isPowerOff: true }),
+    ...faultSteps({ ...node1, sendsSignals: true, isPowerOff: true }),
     createStep(1, 'node-1', 'component.ended', { text: 'goes down: its connections close' }),
     createStep(20, 'kube-proxy-1', 'proxy.removed', { subject: 'endpoint/default/web/web-1', causes }),
   ];
@@ -179,7 +179,7 @@ t.test('an injected power-off is described as such, not as the signals that simu
 });
 
 t.test('the report advises replacing, not restarting, an etcd member that lost its data', async (t) => {
-  const causes = [failureOf('etcd-raft-1')];
+  const causes = [failureCauseOf('etcd-raft-1')];
   const loss = { title: 'etcd-raft-1 lost its data', remedy: 'Run: kubelab replace etcd-raft-1', causes };
   const records = [
     createStep(0, 'etcd-raft-1', 'component.ended'),
@@ -202,14 +202,14 @@ t.test('a component that returns long after the recovery is mentioned', async (t
 
 t.test('a pending operation is not counted as failed', async (t) => {
   const observations = traffic(0, 5, { method: 'client', failed: 1, stalled: 1 });
-  t.match(firstReport(fault({}), [createService('db', [1], { observations })]).impact, ['5.0 s: the client stalled.']);
+  t.match(firstReport(faultSteps({}), [createService('db', [1], { observations })]).impact, ['5.0 s: the client stalled.']);
 });
 
 t.test('an incident that overlaps a cluster crash does not say that endpoints stayed ready', async (t) => {
-  const services = [createService('idle', [2]), createService('remote', [2], failing(0, 10))];
+  const services = [createService('idle', [2]), createService('remote', [2], failingTraffic(0, 10))];
   const withCrashAt = (second: number) => {
     const crash = createStep(second, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
-    return firstReport([...fault(node1), crash], services).impact.filter((line) => line.includes('stayed ready'));
+    return firstReport([...faultSteps(node1), crash], services).impact.filter((line) => line.includes('stayed ready'));
   };
   t.strictSame(withCrashAt(20), []);
   t.equal(withCrashAt(60).length, 2, 'a later crash changes nothing');
@@ -219,7 +219,7 @@ const commandStep = (second: number, action: string, name: string, overrides: Pa
   createStep(second, 'supervisor', 'command.given', { subject: `command/${action}`, targets: [name], ...overrides });
 const stop = (second: number, name: string) => [
   commandStep(second, 'stop', name),
-  createStep(second + 0.1, name, 'component.ended', { causes: [failureOf(name)] }),
+  createStep(second + 0.1, name, 'component.ended', { causes: [failureCauseOf(name)] }),
 ];
 
 t.test('a command with several targets is one incident', async (t) => {

@@ -151,13 +151,13 @@ await t.test('an evicted incident does not return under a new ID', async (t) => 
     tracer.recordStep({ kind: 'fault.injected', ...fault });
     tracer.recordStep({ kind: 'fault.healed', ...fault });
   }
-  const faults = async () => (await listIncidents()).incidents.filter(({ title }) => /^\d+$/.test(title));
+  const listFaultIncidents = async () => (await listIncidents()).incidents.filter(({ title }) => /^\d+$/.test(title));
   await advanceSeconds(30);
-  const incidentsBefore = await faults();
+  const incidentsBefore = await listFaultIncidents();
   t.ok(incidentsBefore.length > 0 && incidentsBefore.length < 39, 'some were evicted');
   await crashAndRestart();
   t.strictSame(
-    [...incidentsBefore, ...(await faults())].filter(({ id, title }) => `${id}` !== title).map(({ id }) => id),
+    [...incidentsBefore, ...(await listFaultIncidents())].filter(({ id, title }) => `${id}` !== title).map(({ id }) => id),
     [],
   );
 });

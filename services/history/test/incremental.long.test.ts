@@ -4,7 +4,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { violatedInvariants } from '@kubelab/history/invariants';
-import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
+import { failureCauseOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { type ExplainedIncident, explain } from '../src/incidents/explain.js';
 import { effectiveFromMs, IncidentTracker } from '../src/incidents/updates/tracker.js';
@@ -149,7 +149,7 @@ const downtimes = {
   'the API endpoint': [
     createStep(100, 'node-1', 'connection.lost', {
       subject: 'connection/node-1/apiserver',
-      causes: [failureOf('endpoint-0')],
+      causes: [failureCauseOf('endpoint-0')],
     }),
     unseenExit('endpoint-0'),
   ],

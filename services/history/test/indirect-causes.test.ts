@@ -8,17 +8,17 @@ import { diagnoseTargetPort } from '../src/diagnosis/ports.js';
 import { diagnoseService } from '../src/diagnosis/service.js';
 import { formatFieldChanges } from '../src/diagnosis/words.js';
 import { outageOf } from '../src/services/outage-rules.js';
-import { editsOf, evidenceOf, historyOf } from './diagnosis-evidence.js';
+import { editsOf, createFakeEvidence, createEditQuery } from './diagnosis-evidence.js';
 
 const changedAtMs = 100_000;
 const nowMs = 140_000;
 const metadata = { namespace: 'shop', name: 'web', uid: '1' };
 const port = { port: 80, targetPort: 8_080 };
 const service: Service = { apiVersion: 'v1', kind: 'Service', metadata, spec: { ports: [port] } };
-const failing = { succeededMs: changedAtMs, failures: { count: 90, denied: 0, fromMs: 101_000, toMs: nowMs } };
+const failingTraffic = { succeededMs: changedAtMs, failures: { count: 90, denied: 0, fromMs: 101_000, toMs: nowMs } };
 
 const timestamp = (timeMs: number) => new Date(timeMs).toISOString();
-const fieldsIn = (finding: Finding | undefined) => finding?.changes.flatMap(formatFieldChanges);
+const changedFieldsOf = (finding: Finding | undefined) => finding?.changes.flatMap(formatFieldChanges);
 
 function readyPod(createdMs: number): Pod {
   return {
@@ -59,9 +59,9 @@ function withoutDns(options: { createdMs: number; queryMs: number; succeededMs?:
     spec: { podSelector: {}, policyTypes: ['Egress'] },
   };
   const objects = [readyPod(options.createdMs), policy, dns, sliceOf(dns, [{ port: 53, protocol: 'UDP' }])];
-  return evidenceOf(objects, {
+  return createFakeEvidence(objects, {
     nowMs,
-    edits: historyOf(editsOf([changedAtMs, policy])),
+    edits: createEditQuery(editsOf([changedAtMs, policy])),
     traffic: async () => ({ succeededMs: options.succeededMs }),
     failedConnections: async () => [
       {
@@ -77,7 +77,7 @@ function withoutDns(options: { createdMs: number; queryMs: number; succeededMs?:
 
 async function podOutages(evidence: Evidence): Promise<{ title: string; sinceMs: number }[]> {
   const target = { ...metadata, kind: 'Pod' } as const;
-  const options = { target, nowMs, doubtedMs: nowMs, lostMs: undefined, traffic: {}, isRollingOut: false };
+  const options = { target, nowMs, suspectedSinceMs: nowMs, lostMs: undefined, traffic: {}, isRollingOut: false };
   return (await diagnose(evidence, target))
     .flatMap((finding) => outageOf(finding, options) ?? [])
     .map(({ title, sinceMs }) => ({ title, sinceMs }));
@@ -111,15 +111,15 @@ t.test("denied DNS queries explain a Service's lost traffic only if the two coin
  * Diagnoses the Service given the [time, PORT value] history of a ConfigMap. The pod starts just after
  * `changedAtMs`, and listens on port 9090.
  */
-function diagnoseSettings(...ports: readonly (readonly [number, string])[]): Promise<Finding | undefined> {
+function diagnoseConfigMapPorts(...ports: readonly (readonly [number, string])[]): Promise<Finding | undefined> {
   const configMapVersions = ports.map(([timeMs, PORT]): [number, ConfigMap] => [
     timeMs,
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { PORT } },
   ]);
   const pod = readyPod(changedAtMs + 1_000);
-  const evidence = evidenceOf([pod], {
+  const evidence = createFakeEvidence([pod], {
     nowMs,
-    edits: historyOf(editsOf(...configMapVersions)),
+    edits: createEditQuery(editsOf(...configMapVersions)),
     sockets: async () => [
       {
         pod: 'shop/web',
@@ -133,19 +133,19 @@ function diagnoseSettings(...ports: readonly (readonly [number, string])[]): Pro
       },
     ],
   });
-  return diagnoseTargetPort({ evidence, service, pods: [pod], traffic: failing }, port);
+  return diagnoseTargetPort({ evidence, service, pods: [pod], traffic: failingTraffic }, port);
 }
 
 t.test('a ConfigMap is blamed for the port on which a pod listens', async (t) => {
-  const finding = await diagnoseSettings([0, '8080'], [changedAtMs, '9090'], [nowMs, '8080']);
-  t.strictSame(fieldsIn(finding), ['data.PORT: "8080" -> "9090"']);
+  const finding = await diagnoseConfigMapPorts([0, '8080'], [changedAtMs, '9090'], [nowMs, '8080']);
+  t.strictSame(changedFieldsOf(finding), ['data.PORT: "8080" -> "9090"']);
   t.strictSame(
-    fieldsIn(await diagnoseSettings([0, '8080'], [changedAtMs, '19090'])),
+    changedFieldsOf(await diagnoseConfigMapPorts([0, '8080'], [changedAtMs, '19090'])),
     [],
     'a value other than the listening port is not blamed',
   );
   t.strictSame(
-    fieldsIn(await diagnoseSettings([0, '8080'], [nowMs, '9090'])),
+    changedFieldsOf(await diagnoseConfigMapPorts([0, '8080'], [nowMs, '9090'])),
     [],
     'an edit after the pod started is not blamed',
   );
@@ -154,13 +154,13 @@ t.test('a ConfigMap is blamed for the port on which a pod listens', async (t) =>
 t.test('a wrong port in a manual EndpointSlice is blamed, and its correction is not', async (t) => {
   const slice = (number: number) => sliceOf(service, [{ name: 'http', port: number }]);
   const edits = editsOf([0, slice(8_080)], [changedAtMs, slice(8_008)], [nowMs, slice(8_080)]);
-  const evidence = evidenceOf([slice(8_080)], {
+  const evidence = createFakeEvidence([slice(8_080)], {
     nowMs,
-    edits: historyOf(edits),
-    traffic: async () => failing,
+    edits: createEditQuery(edits),
+    traffic: async () => failingTraffic,
   });
   const [finding] = await diagnoseService(evidence, service);
-  t.strictSame(fieldsIn(finding), ['ports[http].port: 8080 -> 8008']);
+  t.strictSame(changedFieldsOf(finding), ['ports[http].port: 8080 -> 8008']);
 });
 
 t.test('a running init container is named, even if it is reported as ready', async (t) => {
@@ -181,7 +181,7 @@ t.test('a running init container is named, even if it is reported as ready', asy
     metadata: { name: 'node-1' },
     status: { conditions: [{ type: 'Ready', status: 'True' }] },
   };
-  t.match(await diagnosePod(evidenceOf([pod, node], { nowMs }), pod), {
+  t.match(await diagnosePod(createFakeEvidence([pod, node], { nowMs }), pod), {
     state: 'waiting',
     links: [{ text: 'is waiting for its init container wait to finish' }],
   });

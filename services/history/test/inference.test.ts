@@ -1,21 +1,21 @@
 // Tests how trace steps are linked and grouped into incidents. Times are in seconds, and members are etcd
 // members.
 
-import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
+import { failureCauseOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { atSecond, components, members, incidentReports, stall, createStep, suspects } from './evidence.js';
 
 /** The etcd leader exits at second 0, and API writes resume at second 6. */
-const failover = [
+const failoverSteps = [
   createStep(0, 'etcd-raft-0', 'component.ended'),
-  createStep(0.1, 'etcd-raft-1', 'raft.leaderLost', { causes: [failureOf('etcd-raft-0')] }),
+  createStep(0.1, 'etcd-raft-1', 'raft.leaderLost', { causes: [failureCauseOf('etcd-raft-0')] }),
   createStep(5, 'etcd-raft-1', 'raft.committed', { subject: 'term/2' }),
   ...stall(0.5, 6),
 ];
 
 t.test('an election long after a kill is a separate incident with an unknown cause', async (t) => {
   const later = [createStep(59, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)), ...stall(58, 62)];
-  t.match(incidentReports([...failover, ...later]), [
+  t.match(incidentReports([...failoverSteps, ...later]), [
     {
       recoveredMs: atSecond(6),
       effect: { noticed: 'API writes stalled for 6.0 s. No Service traffic was observed.' },
@@ -27,7 +27,7 @@ t.test('an election long after a kill is a separate incident with an unknown cau
 
 t.test('a partition just after the restart of a killed leader is a separate incident', async (t) => {
   const incidents = incidentReports([
-    ...failover,
+    ...failoverSteps,
     createStep(7, 'etcd-raft-0', 'component.ready'),
     createStep(8, 'chaos-0', 'fault.injected', { subject: 'fault/f1', targets: members }),
     createStep(9, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)),
@@ -274,7 +274,7 @@ t.test('a stall just after a quick failover does not change the recovery time', 
   const subject = 'lease/kube-scheduler';
   const incidents = incidentReports([
     createStep(0, 'scheduler-0', 'component.ended'),
-    createStep(0.05, 'scheduler-1', 'lease.holderLost', { subject, causes: [failureOf('scheduler-0')] }),
+    createStep(0.05, 'scheduler-1', 'lease.holderLost', { subject, causes: [failureCauseOf('scheduler-0')] }),
     createStep(0.1, 'scheduler-1', 'lease.acquired', { subject }),
     createStep(0.3, 'etcd-raft-0', 'component.silent'),
     ...stall(0.3, 2),
@@ -286,7 +286,7 @@ t.test('with nftables, a node failure is not reported as harmless', async (t) =>
   const noticed = (records: StepRecord[]) =>
     incidentReports(records, [], { isCompose: false, isProxyInKernel: true })[0]?.effect?.noticed;
   t.match(noticed([createStep(0, 'node-1', 'component.ended')]), /No Service traffic was observed/);
-  t.match(noticed(failover), /No Service traffic was observed/);
+  t.match(noticed(failoverSteps), /No Service traffic was observed/);
 });
 
 t.test('a split vote is named, and inferred links name their rules', async (t) => {
@@ -296,7 +296,7 @@ t.test('a split vote is named, and inferred links name their rules', async (t) =
   const lost = createStep(0.1, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0'));
   const won = (term: number) =>
     incidentReports([
-      ...failover,
+      ...failoverSteps,
       lost,
       ...campaigns,
       createStep(4, 'etcd-raft-1', 'raft.elected', { subject: `term/${term}` }),
@@ -317,19 +317,19 @@ t.test('a topology change affects no earlier incident', async (t) => {
     incidentReports(records, [], { components: present })[0];
   const addedComponents = ['etcd-raft-3', 'etcd-raft-4', 'apiserver-2', 'scheduler-2'];
   const allComponents = [...components, ...addedComponents];
-  const each = (seconds: number, kind: StepKind) => addedComponents.map((name) => createStep(seconds, name, kind));
-  const growth = [...each(100, 'component.added'), ...each(102, 'component.ready')];
+  const stepForEachAdded = (seconds: number, kind: StepKind) => addedComponents.map((name) => createStep(seconds, name, kind));
+  const scaleUpSteps = [...stepForEachAdded(100, 'component.added'), ...stepForEachAdded(102, 'component.ready')];
   const small = firstIncident(failureSteps(0), components);
   t.match(small?.effect, { failure: /lost its quorum/, noticed: /stalled for 10\.0 s/ });
-  t.strictSame(firstIncident([...failureSteps(0), ...growth], allComponents), small);
+  t.strictSame(firstIncident([...failureSteps(0), ...scaleUpSteps], allComponents), small);
   t.strictSame(
-    firstIncident([...failureSteps(0), ...each(5, 'component.added')], allComponents),
+    firstIncident([...failureSteps(0), ...stepForEachAdded(5, 'component.added')], allComponents),
     small,
     'added components do not count until they are ready',
   );
   const large = firstIncident(failureSteps(120), allComponents);
   t.notMatch(large?.effect?.failure, /quorum/);
-  t.strictSame(firstIncident([...growth, ...failureSteps(120), ...each(180, 'component.removed')], components), large);
+  t.strictSame(firstIncident([...scaleUpSteps, ...failureSteps(120), ...stepForEachAdded(180, 'component.removed')], components), large);
 });
 
 t.test('a single write between two failures ends the first outage', async (t) => {

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { exportSettings, type OtlpPost, otlpClient, silentTelemetry } from '@kubelab/telemetry';
+import { readExportSettings, type OtlpPost, otlpClient, silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
@@ -21,7 +21,7 @@ t.test('the OTEL_* environment variables configure the log receiver', (t) => {
     OTEL_EXPORTER_OTLP_HEADERS: 'a=1',
   };
   const logsEnv = { ...generalEnv, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'http://loki/otlp/v1/logs' };
-  const settings = (otel: Record<string, string | undefined>) => exportSettings('logs', otel, log);
+  const settings = (otel: Record<string, string | undefined>) => readExportSettings('logs', otel, log);
   t.equal(
     settings({ ...generalEnv, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: '' }),
     undefined,
@@ -115,7 +115,7 @@ t.test('lines are exported once an unavailable receiver recovers, even after a r
     OTEL_EXPORTER_OTLP_LOGS_PROTOCOL: 'http/json',
   };
   /** Runs an export for a minute, in which a pod writes these lines. */
-  const exportWith = async (texts: readonly string[]) => {
+  const runExport = async (texts: readonly string[]) => {
     const stop = new AbortController();
     const { metrics } = silentTelemetry(world, 'history', 'history-0');
     const context = { world, telemetry: { ...telemetry, metrics }, folder, otel, stopping: stop.signal };
@@ -123,20 +123,20 @@ t.test('lines are exported once an unavailable receiver recovers, even after a r
     await writeLines(originOf('web'), 1, texts);
     await run(world.timers.sleep(60_000));
     stop.abort();
-    await run(exporter?.ended ?? Promise.reject(new Error('no export')));
+    await run(exporter?.done ?? Promise.reject(new Error('no export')));
     return metrics.text();
   };
   await writeLines(originOf('web'), 1, ['before the export was switched on']);
   const many = Array.from({ length: 5_000 }, (_, at) => String(at));
-  await exportWith(many);
+  await runExport(many);
   t.ok(requestCount > 3 && requestCount < 12, `${requestCount} attempts with growing delays`);
   response = { body: new Uint8Array() };
-  t.match(await exportWith(['later']), 'otel_sdk_exporter_log_exported_total{error_type=""} 5001');
+  t.match(await runExport(['later']), 'otel_sdk_exporter_log_exported_total{error_type=""} 5001');
   t.equal(received.splice(0).join(), [...many, 'later'].join());
   response = { problem: new Error('HTTP 400'), isRetryable: false };
-  t.match(await exportWith(['bad']), '{error_type="rejected"} 1');
+  t.match(await runExport(['bad']), '{error_type="rejected"} 1');
   response = { body: Buffer.from('{"partialSuccess":{"rejectedLogRecords":"2"}}') };
-  t.match(await exportWith(['a', 'b', 'c']), '{error_type="rejected"} 2');
+  t.match(await runExport(['a', 'b', 'c']), '{error_type="rejected"} 2');
   t.strictSame(received, ['a', 'b', 'c']);
 });
 

@@ -8,10 +8,10 @@ import { diagnoseTargetPort } from '../src/diagnosis/ports.js';
 import { EndpointSeries } from '../src/services/endpoint-series.js';
 import { OutageWatch } from '../src/services/outage-watch.js';
 import { RecentTraffic } from '../src/services/traffic.js';
-import { editsOf, evidenceOf, historyOf } from './diagnosis-evidence.js';
+import { editsOf, createFakeEvidence, createEditQuery } from './diagnosis-evidence.js';
 
 const webService = { kind: 'Service', namespace: 'shop', name: 'web' } as const;
-const noEvidence = evidenceOf([]);
+const noEvidence = createFakeEvidence([]);
 
 /**
  * Returns the intervals between the checks of a Service. `delaysMs` are the response times of the first list
@@ -28,7 +28,7 @@ async function pausesAfter(delaysMs: number[]): Promise<number[]> {
     if (respondedMs !== undefined) pausesMs.push(Math.round(simulation.nowMs - respondedMs));
     await world.timers.sleep(delaysMs.shift() ?? 0);
     respondedMs = simulation.nowMs;
-    watch.doubt(webService, telemetry.tracer.nowMs());
+    watch.scheduleCheck(webService, telemetry.tracer.nowMs());
     return [];
   };
   const watch = new OutageWatch({
@@ -37,10 +37,10 @@ async function pausesAfter(delaysMs: number[]): Promise<number[]> {
     stopping: new AbortController().signal,
     endpoints: new EndpointSeries(() => undefined),
     traffic: new RecentTraffic(),
-    gather: () => ({ ...noEvidence, nowMs: telemetry.tracer.nowMs(), list }),
+    collectEvidence: () => ({ ...noEvidence, nowMs: telemetry.tracer.nowMs(), list }),
     store: () => undefined,
   });
-  watch.doubt(webService, telemetry.tracer.nowMs());
+  watch.scheduleCheck(webService, telemetry.tracer.nowMs());
   await simulation.run({ untilMs: 30_000 });
   return pausesMs;
 }
@@ -116,7 +116,7 @@ async function reportedImmediately({
   const lostMs = telemetry.tracer.nowMs() - lostForMs;
   const unselected = serviceTo(8_080);
   const selecting = { ...unselected, spec: { ...unselected.spec, selector: { app: 'web' } } };
-  const edits = historyOf(editsOf([lostMs - 60_000, selecting], [lostMs, unselected]));
+  const edits = createEditQuery(editsOf([lostMs - 60_000, selecting], [lostMs, unselected]));
   const endpoints = new EndpointSeries(() => undefined);
   endpoints.load({ service: 'shop/web', timeMs: lostMs - 60_000, ready: 1 });
   endpoints.load({ service: 'shop/web', timeMs: lostMs, ready: 0 });
@@ -127,10 +127,10 @@ async function reportedImmediately({
     stopping: new AbortController().signal,
     endpoints,
     traffic: new RecentTraffic(),
-    gather: () => evidenceOf([unselected], { nowMs: telemetry.tracer.nowMs(), edits }),
+    collectEvidence: () => createFakeEvidence([unselected], { nowMs: telemetry.tracer.nowMs(), edits }),
     store: () => outageCount++,
   });
-  watch.doubt(webService, lostMs).dueMs -= lateMs;
+  watch.scheduleCheck(webService, lostMs).dueAtMs -= lateMs;
   await simulation.run({ untilMs: 750 });
   return outageCount;
 }

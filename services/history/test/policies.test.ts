@@ -5,7 +5,7 @@ import type { Finding } from '../src/diagnosis/contract.js';
 import { toEdits } from '../src/diagnosis/edits.js';
 import { diagnosePolicies } from '../src/diagnosis/policies.js';
 import { formatFieldChanges } from '../src/diagnosis/words.js';
-import { evidenceOf } from './diagnosis-evidence.js';
+import { createFakeEvidence } from './diagnosis-evidence.js';
 
 type Labels = Record<string, string>;
 
@@ -66,7 +66,7 @@ function diagnoseRelabeling(labelVersions: [Labels, Labels], succeededMs: number
       object: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } },
     }),
   );
-  const evidence = evidenceOf([namespaceWith(labelVersions[1]), webPod, clientPod, service, policy], {
+  const evidence = createFakeEvidence([namespaceWith(labelVersions[1]), webPod, clientPod, service, policy], {
     nowMs,
     edits: async ({ kind }) => (kind === 'Namespace' ? toEdits(records, nowMs) : []),
     failedConnections: async () => [

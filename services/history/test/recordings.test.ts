@@ -41,10 +41,10 @@ for (const file of readdirSync(directory).filter((name) => name.endsWith('.json.
   t.test(file, async (t) => {
     const evidence: Evidence = JSON.parse(gunzipSync(readFileSync(new URL(file, directory))).toString());
     const incidents = buildIncidents(evidence);
-    const golden = new URL(file.replace('.json.gz', '.txt'), directory);
+    const goldenFile = new URL(file.replace('.json.gz', '.txt'), directory);
     const text = incidents.map(reportText).join('\n');
-    if (process.env.KUBELAB_UPDATE_GOLDEN === '1') writeFileSync(golden, text);
-    t.equal(text, readFileSync(golden, 'utf8').replaceAll('\r\n', '\n'));
+    if (process.env.KUBELAB_UPDATE_GOLDEN === '1') writeFileSync(goldenFile, text);
+    t.equal(text, readFileSync(goldenFile, 'utf8').replaceAll('\r\n', '\n'));
 
     const records = evidence.records.map((record) => ({
       ...record,

@@ -1,7 +1,7 @@
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import type { LogResponse } from '@kubelab/history/logs';
 import type { HistoryStatus } from '@kubelab/history/status';
-import { failureOf } from '@kubelab/telemetry';
+import { failureCauseOf } from '@kubelab/telemetry';
 import { LiveValue } from '@kubelab/wire';
 import t from 'tap';
 import { runner, simulatedHistory } from './simulated.js';
@@ -18,7 +18,7 @@ async function setUp() {
   const startScheduler = async (line: string) => {
     const { tracer, log } = await run(startSource('scheduler-0'));
     const subject = 'component/scheduler-0';
-    tracer.recordStep({ kind: 'component.started', subject, text: 'starts', causes: [failureOf('scheduler-0')] });
+    tracer.recordStep({ kind: 'component.started', subject, text: 'starts', causes: [failureCauseOf('scheduler-0')] });
     tracer.recordStep({ kind: 'component.ready', subject, text: 'is ready' });
     log.info({}, line);
   };

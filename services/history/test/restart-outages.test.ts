@@ -1,5 +1,5 @@
 import t from 'tap';
-import { finding } from '../src/diagnosis/findings.js';
+import { createFinding } from '../src/diagnosis/findings.js';
 import { type OutageContext, outageOf } from '../src/services/outage-rules.js';
 
 const target = { kind: 'Service', namespace: 'default', name: 'web' } as const;
@@ -13,14 +13,14 @@ function outageSinceMs(fromMs: number, nowMs: number, predatesStart = true) {
   const context: OutageContext = {
     target,
     nowMs,
-    doubtedMs: fromMs,
+    suspectedSinceMs: fromMs,
     lostMs: undefined,
     traffic,
     trafficSinceMs: 0,
     predatesStart,
     isRollingOut: false,
   };
-  return outageOf(finding('broken', target, 'fails for some connections'), context)?.sinceMs;
+  return outageOf(createFinding('broken', target, 'fails for some connections'), context)?.sinceMs;
 }
 
 t.test('unexplained failures right after a restart are an outage only if they last for 30 s', async (t) => {

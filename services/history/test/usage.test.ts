@@ -11,7 +11,7 @@ import { simulatedHistory, tlsOf } from './simulated.js';
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 
-async function finish<T>(simulation: ReturnType<typeof createSimulation>, work: Promise<T>): Promise<T> {
+async function runUntilDone<T>(simulation: ReturnType<typeof createSimulation>, work: Promise<T>): Promise<T> {
   let isDone = false;
   const done = () => {
     isDone = true;
@@ -47,7 +47,7 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
     };
     return { folder, keeper: await recordUsage(context) };
   };
-  let opened = await finish(simulation, open());
+  let opened = await runUntilDone(simulation, open());
   const required: (Permission | string)[] = [];
   const reader: Reader = {
     isOperator: false,
@@ -65,19 +65,19 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
       nowMs = Math.max(nowMs, timeMs);
       const body = Buffer.from(`${JSON.stringify(sampleOf({ scope: 'pods', timeMs, node }, pods))}\n`);
       const head = { fromMs: timeMs, toMs: timeMs, cursor: { source: node, run: 1, last: atMs } };
-      await finish(simulation, Promise.resolve(opened.keeper.lanes.usage?.append(head, body)));
+      await runUntilDone(simulation, Promise.resolve(opened.keeper.lanes.usage?.append(head, body)));
     },
     queryHistory: async (query: Partial<UsageQuery> | Record<string, unknown>): Promise<UsageResponse> => {
       const fields = { scope: 'pods', sinceMs: startMs, ...query };
-      return (await finish(
+      return (await runUntilDone(
         simulation,
         Promise.resolve(opened.keeper.methods.usage?.({ fields, reader, signal })),
       )) as UsageResponse;
     },
     restart: async (removed?: string) => {
-      await finish(simulation, opened.folder.close());
-      if (removed !== undefined) await finish(simulation, world.disk.remove(removed));
-      opened = await finish(simulation, open());
+      await runUntilDone(simulation, opened.folder.close());
+      if (removed !== undefined) await runUntilDone(simulation, world.disk.remove(removed));
+      opened = await runUntilDone(simulation, open());
     },
   };
 }
@@ -162,10 +162,10 @@ t.test('with 200 pods, the default size keeps samples for a day and summaries fo
       podNames.map((name) => podMeasurement(name, { restarts: 0, pods: 1, ...values() })),
     );
   // The samples cover a sixth of an hour. Extrapolate how many hours each part can hold.
-  const hours = Object.fromEntries(partStatuses().map(({ name, bytes, bytesMax }) => [name, bytesMax / bytes / 6]));
+  const capacityHours = Object.fromEntries(partStatuses().map(({ name, bytes, bytesMax }) => [name, bytesMax / bytes / 6]));
   t.ok(
-    Number(hours.usage) > 24 && Number(hours['usage-1m']) > 96 && Number(hours['usage-10m']) > 168,
-    JSON.stringify(hours),
+    Number(capacityHours.usage) > 24 && Number(capacityHours['usage-1m']) > 96 && Number(capacityHours['usage-10m']) > 168,
+    JSON.stringify(capacityHours),
   );
 });
 
@@ -190,7 +190,7 @@ t.test('queries need the permissions of metrics.k8s.io, and invalid ones are ref
 
 t.test('samples that a source took while history-0 was down arrive later', async (t) => {
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(['etcd-raft-0']);
-  const { journal } = await finish(simulation, startSource('etcd-raft-0'));
+  const { journal } = await runUntilDone(simulation, startSource('etcd-raft-0'));
   const sinceMs = Math.floor(journal.run / 10_000) * 10_000 - 20_000;
   for (const at of [0, 1, 2]) {
     const sample = sampleOf({ scope: 'components', timeMs: sinceMs + at * 10_000 }, [
@@ -198,14 +198,14 @@ t.test('samples that a source took while history-0 was down arrive later', async
     ]);
     journal.add('usage', JSON.stringify(sample));
   }
-  const { running } = await finish(simulation, startHistory());
+  const { running } = await runUntilDone(simulation, startHistory());
   await simulation.run({ untilMs: simulation.nowMs + 2_000 });
   const query = { scope: 'components', name: 'etcd-raft', sinceMs, untilMs: sinceMs + 20_000 };
-  t.strictSame(curvesOf(await finish(simulation, queryHistory<UsageResponse>('usage', query))), {
+  t.strictSame(curvesOf(await runUntilDone(simulation, queryHistory<UsageResponse>('usage', query))), {
     'etcd-raft-0': [0, 1, 2],
   });
-  await t.rejects(finish(simulation, queryHistory('usage', query, tlsOf('jane'))), {
+  await t.rejects(runUntilDone(simulation, queryHistory('usage', query, tlsOf('jane'))), {
     code: 'permissionDenied',
   });
-  await finish(simulation, running.stop());
+  await runUntilDone(simulation, running.stop());
 });

@@ -17,7 +17,7 @@ export interface LocalAddressesOptions {
 export class LocalAddresses {
   readonly #options: LocalAddressesOptions;
   readonly #assignedAddresses = new Set<string>();
-  #device: string | undefined;
+  #deviceName: string | undefined;
   #work: Promise<void> = Promise.resolve();
 
   constructor(options: LocalAddressesOptions) {
@@ -36,8 +36,8 @@ export class LocalAddresses {
 
   async #reconcile(desiredAddresses: ReadonlySet<string>, retainedAddresses: ReadonlySet<string>): Promise<void> {
     if (desiredAddresses.size === 0 && this.#assignedAddresses.size === 0) return;
-    this.#device ??= await this.#findDevice();
-    const device = this.#device;
+    this.#deviceName ??= await this.#findDevice();
+    const device = this.#deviceName;
     if (device === undefined) return;
     for (const address of desiredAddresses)
       if (!this.#assignedAddresses.has(address) && (await this.#changeAddress('replace', address, device)))

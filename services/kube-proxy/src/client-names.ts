@@ -8,7 +8,7 @@ import { type SocketAddress, SocketOwners } from './policy/socket-owners.adapter
 /** A new pod may connect before its address is in the API. Its name is looked up again after this time. */
 const lookupRetryMs = 300;
 /** The watch of all pods stops when no lookup has needed it for this long. */
-const followMs = 60_000;
+const podWatchIdleMs = 60_000;
 /**
  * If pods run as host processes, identifying a client requires a slow search for the process that owns its
  * socket. After an initial burst, these searches may use at most this fraction of the time.
@@ -24,7 +24,7 @@ export interface ClientNamesOptions {
   /** Returns the pod on this node that has the address, as `NAMESPACE/NAME`. */
   readonly localPodAt: (address: string) => string | undefined;
   /** Set if the pods of other nodes connect to this kube-proxy too. */
-  readonly followPods: (() => Informer<Pod>) | undefined;
+  readonly createPodInformer: (() => Informer<Pod>) | undefined;
   readonly podsAreProcesses: () => boolean;
 }
 
@@ -110,15 +110,15 @@ export class ClientNames {
   }
 
   #remotePodAt(address: string): string | undefined {
-    const { world, followPods } = this.#options;
-    if (followPods === undefined || this.#isStopped) return undefined;
+    const { world, createPodInformer } = this.#options;
+    if (createPodInformer === undefined || this.#isStopped) return undefined;
     if (this.#podWatch === undefined) {
-      const pods = followPods();
+      const pods = createPodInformer();
       this.#podWatch = { pods, podAt: indexByAddress(pods) };
       pods.start();
     }
     this.#idleTimer?.cancel();
-    this.#idleTimer = world.timers.setTimeout(() => this.#stopPodWatch(), followMs);
+    this.#idleTimer = world.timers.setTimeout(() => this.#stopPodWatch(), podWatchIdleMs);
     return this.#podWatch.podAt(address);
   }
 }

@@ -42,7 +42,7 @@ export class ClusterNodes {
         node?.spec?.podCIDRs,
         node?.metadata.labels,
       ]);
-    this.#nodes.handle({
+    this.#nodes.addHandlers({
       changed: (node, oldNode) => {
         if (relevantFields(node) !== relevantFields(oldNode)) this.#onChange();
       },

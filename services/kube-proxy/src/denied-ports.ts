@@ -23,14 +23,14 @@ export class DeniedPorts {
 
   /** `service` is namespace/name, possibly with `:port`. */
   report(service: string): void {
-    const { log, recordEvent, find } = this.#options;
+    const { log, recordEvent, findService } = this.#options;
     const key = service.split(':')[0] ?? service;
     if (this.#reported.size === 0) log.warn({ service }, lowPortsAdvice);
     if (this.#reported.has(key)) return;
     this.#reported.add(key);
     const [oldest = ''] = this.#reported;
     if (this.#reported.size > reportedMax) this.#reported.delete(oldest);
-    const serviceObject = find(key);
+    const serviceObject = findService(key);
     if (serviceObject !== undefined)
       recordEvent(serviceObject, { type: 'Warning', reason: 'PortDenied', message: lowPortsAdvice });
   }
@@ -41,5 +41,5 @@ interface DeniedPortsOptions {
   /** Writes an event about the Service. */
   readonly recordEvent: (service: Service, event: EventInput) => void;
   /** Returns the Service with this namespace/name. */
-  readonly find: (key: string) => Service | undefined;
+  readonly findService: (key: string) => Service | undefined;
 }

@@ -1,7 +1,7 @@
 // The entry point of the API endpoint, the TCP load balancer in front of the apiservers.
 
 import { runComponent } from '@kubelab/component';
-import { derived } from '@kubelab/wire';
+import { mapLiveValue } from '@kubelab/wire';
 import { parseForward, startEndpoint } from './endpoint.js';
 
 void runComponent({
@@ -25,6 +25,6 @@ void runComponent({
     startEndpoint(world, {
       ...config,
       names: flags.peers,
-      forwards: derived(flags.forward, (text) => text.split(';').map(parseForward)),
+      forwards: mapLiveValue(flags.forward, (text) => text.split(';').map(parseForward)),
     }),
 });

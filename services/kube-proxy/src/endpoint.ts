@@ -39,16 +39,16 @@ function parseAddress(text: string): Address {
  */
 export async function startEndpoint(world: World, config: EndpointConfig): Promise<RunningComponent> {
   const { telemetry, links, tls, names = {} } = config;
-  const hops = new HopRecorder({ timers: world.timers, telemetry, role: 'endpoint' });
+  const hopRecorder = new HopRecorder({ timers: world.timers, telemetry, role: 'endpoint' });
   const counter = new ConnectionCounter(world.timers, telemetry.journal);
-  const handshakes = new HandshakeMeter(telemetry.tracer);
+  const handshakeMeter = new HandshakeMeter(telemetry.tracer);
   const proxy = new TcpProxy({
     world,
     telemetry,
     counter,
-    hops,
+    hops: hopRecorder,
     drainMs,
-    awaitsResponse: ({ name }) => handshakes.begin(name),
+    awaitsResponse: ({ name }) => handshakeMeter.begin(name),
   });
   const server = await serveWire(
     { world, telemetry, links },

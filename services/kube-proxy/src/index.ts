@@ -4,7 +4,7 @@ export { publishedAddress } from './load-balancer/notice.js';
 export { NodeServices, type NodeServicesOptions } from './nftables/node-services.js';
 export { sampleServiceRules } from './nftables/sample-rules.js';
 export { type TableChange, diffTables } from './nftables/table-change.js';
-export { type FilterInput, type FilterTable, filterTable } from './policy/filter-table.js';
+export { type FilterInput, type FilterTable, buildFilterTable } from './policy/filter-table.js';
 export { Balancer } from './proxy/balancer.js';
 export type { DataPlaneOptions, ServicePlane } from './proxy/data-plane.js';
 export type { Link } from './proxy/link.js';

@@ -30,7 +30,7 @@ export class NodePods {
     this.podAt = indexByAddress(this.#pods);
     const relevantFields = (pod: Pod | undefined) =>
       JSON.stringify([pod?.status?.podIP, pod?.status?.podIPs, pod?.status?.phase]);
-    this.#pods.handle({
+    this.#pods.addHandlers({
       changed: (pod, oldPod) => {
         if (relevantFields(pod) !== relevantFields(oldPod) && hostPortsOf(pod).length > 0) onChange();
       },

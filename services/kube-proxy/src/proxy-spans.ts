@@ -48,11 +48,11 @@ export class ProxySpans {
       return [span];
     });
     this.#changedServices.clear();
-    const endpoints = this.#endpointChanges.splice(0);
+    const endpointChanges = this.#endpointChanges.splice(0);
     const applyResult = apply();
     const endSpans = () => {
       for (const span of spans) span.end();
-      for (const { change, trace } of endpoints) {
+      for (const { change, trace } of endpointChanges) {
         const { subject, service, pod, isAdded } = change;
         this.#tracer.recordStep({
           kind: isAdded ? 'proxy.added' : 'proxy.removed',

@@ -1,5 +1,5 @@
 import { type EndpointSlice, endpointSliceKind, type Service, serviceKind } from '@kubelab/api';
-import { type Client, EndpointPacer, endpointChanges, Informer } from '@kubelab/client';
+import { type Client, EndpointSyncLimiter, endpointChanges, Informer } from '@kubelab/client';
 import type { Logger, Traceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { ProxySpans } from './proxy-spans.js';
@@ -20,14 +20,14 @@ interface FeedOptions {
 }
 
 /**
- * Watches the Services and EndpointSlices from which kube-proxy computes its rules. If an `EndpointPacer` is
+ * Watches the Services and EndpointSlices from which kube-proxy computes its rules. If an `EndpointSyncLimiter` is
  * active, changes are deliberately delayed to imitate the propagation delay in Kubernetes.
  */
 export class ServiceFeed {
   readonly services: Informer<Service>;
   readonly slices: Informer<EndpointSlice>;
   readonly #options: FeedOptions;
-  readonly #pacer: EndpointPacer | undefined;
+  readonly #pacer: EndpointSyncLimiter | undefined;
   readonly #recorders: (() => void)[] = [];
   #snapshot: Snapshot | undefined;
 
@@ -36,7 +36,7 @@ export class ServiceFeed {
     this.#options = options;
     this.services = new Informer<Service>(client, serviceKind, { world, log });
     this.slices = new Informer<EndpointSlice>(client, endpointSliceKind, { world, log });
-    this.#pacer = EndpointPacer.createIfNeeded(world, () => {
+    this.#pacer = EndpointSyncLimiter.createIfNeeded(world, () => {
       const snapshot = this.#takeSnapshot();
       const recorders = this.#recorders.splice(0);
       return () => {
@@ -54,12 +54,12 @@ export class ServiceFeed {
   start(): void {
     const { spans, onChange } = this.#options;
     const deleted = () => this.#handleChange();
-    this.services.handle({
+    this.services.addHandlers({
       changed: ({ metadata }, _old, trace) =>
         this.#handleChange(() => spans.note(`${metadata.namespace}/${metadata.name}`, trace)),
       deleted,
     });
-    this.slices.handle({
+    this.slices.addHandlers({
       changed: (slice, oldSlice, trace) => this.#handleChange(() => this.#recordSlice(slice, oldSlice, trace)),
       deleted,
     });

@@ -75,13 +75,13 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const watch = new TableWatch({ world, log });
   const policies = new NodePolicies({ world, log, client, slices, nodes, watch, localNode: config });
   const events = new EventRecorder({ world, log, client, component: 'kube-proxy', host: config.nodeName });
-  const followPods = () => new Informer<Pod>(client, podKind, { world, log });
+  const createPodInformer = () => new Informer<Pod>(client, podKind, { world, log });
   const planeHooks = {
     seesAllConnections: config.simulatedPlane !== undefined,
     linksChanged: (): void => plane.linksChanged?.(),
   };
-  const faults = new PodFaults({ ...config, ...planeHooks, world, nodes, followPods, watch });
-  const clientIdentifier = createClientNames(world, config, { nodes, followPods, ownPodAt: (ip) => pods.podAt(ip) });
+  const faults = new PodFaults({ ...config, ...planeHooks, world, nodes, createPodInformer, watch });
+  const clientIdentifier = createClientNames(world, config, { nodes, followPods: createPodInformer, ownPodAt: (ip) => pods.podAt(ip) });
   const plane = openDataPlane(world, config, { clientIdentifier, spans, policies, faults, services, events });
   const device = network === 'interface' ? { name: 'lo' } : { address: config.nodeIpv6 ?? '' };
   const addresses = new LocalAddresses({ world, log, device });
@@ -96,17 +96,17 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     const serviceState = { ...feed.current(), nodeName: config.nodeName };
     const node = nodes.get(config.nodeName);
     const otherNodeFields = otherNodesInput(serviceState, config, () => allNodes.list());
-    const desired = desiredListeners({
+    const serviceListeners = desiredListeners({
       ...serviceState,
       ...localNodeInput(node, config),
       ...otherNodeFields,
       nodePortHosts: hosts.tcp,
       udpNodePortHosts: hosts.udp,
     });
-    const unassignedAddresses = await addresses.sync(addressesToAssign(desired, serviceState, config), plane.hostsInUse?.());
+    const unassignedAddresses = await addresses.sync(addressesToAssign(serviceListeners, serviceState, config), plane.hostsInUse?.());
     if (stopped) return;
     const hostPorts = pods.listeners();
-    const listeners = [...hostPorts, ...desired.filter(({ host }) => !unassignedAddresses.has(host))];
+    const listeners = [...hostPorts, ...serviceListeners.filter(({ host }) => !unassignedAddresses.has(host))];
     const applyKernelRules = rules && (() => rules.apply({ ...serviceState, ...otherNodeFields }, { node, hostPorts }));
     plane.apply(rules?.remaining(listeners) ?? listeners, healthChecks(serviceState), applyKernelRules);
     // The retry has its own timer, so that it does not delay other changes.
@@ -154,7 +154,7 @@ function createClientNames(
     world,
     loadBalancerIps,
     localPodAt: dependencies.ownPodAt,
-    followPods: network === 'loopback' ? dependencies.followPods : undefined,
+    createPodInformer: network === 'loopback' ? dependencies.followPods : undefined,
     podsAreProcesses: () => simulatedPlane === undefined && !hasPodNetworks(dependencies.nodes.get(nodeName)),
   });
 }
@@ -172,7 +172,7 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
   const { telemetry, meetingAddress } = config;
   const deniedPorts = new DeniedPorts({
     log: telemetry.log,
-    find: (key) => dependencies.services.get(key),
+    findService: (key) => dependencies.services.get(key),
     recordEvent: (service, event) => {
       if (plane.reportsShared) dependencies.events.record(service, event);
     },
@@ -202,7 +202,7 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
 function onTopologyChange(nodes: Informer<Node>, onChange: () => void): void {
   const topologyKey = (node: Node | undefined) =>
     JSON.stringify(node === undefined ? [] : [topologyOf(node).zone, node.spec?.podCIDR, node.spec?.podCIDRs]);
-  nodes.handle({ changed: (node, oldNode) => void (topologyKey(node) !== topologyKey(oldNode) && onChange()) });
+  nodes.addHandlers({ changed: (node, oldNode) => void (topologyKey(node) !== topologyKey(oldNode) && onChange()) });
 }
 
 /** Returns the manager of the nftables rules for Services, or undefined in userspace mode. */
@@ -221,7 +221,7 @@ function kernelRules(
 
 /** Returns the addresses of Services that this node has to set on an interface. */
 function addressesToAssign(
-  desired: readonly DesiredListener[],
+  serviceListeners: readonly DesiredListener[],
   { services }: Pick<RulesInput, 'services'>,
   config: KubeProxyConfig,
 ): ReadonlySet<string> {
@@ -229,7 +229,7 @@ function addressesToAssign(
   if (config.network === 'loopback')
     return new Set(config.nodeIpv6 === undefined ? [] : ipv6AddressesOf(services));
   const { tcp, udp } = nodeHosts(config);
-  return new Set(desired.map(({ host }) => host).filter((host) => ![...tcp, ...udp].includes(host)));
+  return new Set(serviceListeners.map(({ host }) => host).filter((host) => ![...tcp, ...udp].includes(host)));
 }
 
 function localNodeInput(node: Node | undefined, config: KubeProxyConfig) {

@@ -10,9 +10,9 @@ t.test('addresses held by another kube-proxy are retried every 10 s, and bound o
   const { log } = silentTelemetry(world, 'kube-proxy', 'test');
   const watchers = new Set<() => void>();
   const neighbours = {
-    watch: (freed: () => void) => {
-      watchers.add(freed);
-      return () => watchers.delete(freed);
+    watch: (onAddressFreed: () => void) => {
+      watchers.add(onAddressFreed);
+      return () => watchers.delete(onAddressFreed);
     },
     notifyAddressFreed: () => undefined,
   };
@@ -35,7 +35,7 @@ t.test('addresses held by another kube-proxy are retried every 10 s, and bound o
   await runUntil(90_000);
   t.equal(wakeUps.size, 6, 'one wake-up every 10 s for all addresses together');
   inUse = false;
-  for (const freed of [...watchers]) freed();
+  for (const onAddressFreed of [...watchers]) onAddressFreed();
   await runUntil(90_001);
   t.ok(
     bindings.every(({ isBound }) => isBound),
@@ -61,14 +61,14 @@ t.test(
     const ports = new DeniedPorts({
       log,
       recordEvent: ({ metadata: { name } }, { message }) => events.push(`${name}: ${message}`),
-      find: (key) => (key === 'default/web' ? { apiVersion: 'v1', kind: 'Service', metadata } : undefined),
+      findService: (key) => (key === 'default/web' ? { apiVersion: 'v1', kind: 'Service', metadata } : undefined),
     });
     const listen = async () => {
       throw Object.assign(new Error('not permitted'), { code: 'EACCES' });
     };
     for (const service of ['default/web:http', 'default/web:https']) {
-      const denied = (denied: string) => ports.report(denied);
-      new Binding({ world, log, listen, service, denied, address: '127.96.0.9:80' });
+      const onDenied = (deniedService: string) => ports.report(deniedService);
+      new Binding({ world, log, listen, service, onDenied, address: '127.96.0.9:80' });
     }
     await simulation.run({ untilMs: 10_000, until: () => false });
     t.equal(logged.length, 1);
@@ -83,7 +83,7 @@ t.test('at most 4,096 Services with denied ports are remembered', async (t) => {
   const ports = new DeniedPorts({
     log,
     recordEvent: ({ metadata }) => reported.push(metadata.name),
-    find: (name) => ({ apiVersion: 'v1', kind: 'Service', metadata: { name } }),
+    findService: (name) => ({ apiVersion: 'v1', kind: 'Service', metadata: { name } }),
   });
   for (let index = 0; index <= 4_096; index += 1) ports.report(`web-${index}`);
   ports.report('web-1');

@@ -24,7 +24,7 @@ const world = createRealWorld({ host: 'test' });
 /** Loopback addresses for each party. Nothing listens on `dead`. */
 const hosts = { balancer: '127.96.47.1', proxy: '127.96.47.2', pod: '127.64.47.1', dead: '127.64.47.2' };
 
-function dependenciesOf(role: Hop['role']) {
+function createDependencies(role: Hop['role']) {
   const telemetry = createTelemetry({
     component: role,
     instance: `${role}-1`,
@@ -45,17 +45,17 @@ t.test('a connection through the load balancer and kube-proxy has one trace with
   );
   await once(server.listen(0, hosts.pod), 'listening');
   const port = listeningPort(server);
-  const [pod, dead] = [
+  const [pod, deadPod] = [
     { name: 'web-1', host: hosts.pod, port },
     { name: 'web-0', host: hosts.dead, port },
   ];
   const [node, unhealthyNode] = [
     { name: 'node-1', host: hosts.proxy, port },
-    { ...dead, name: 'node-2' },
+    { ...deadPod, name: 'node-2' },
   ];
   const [balancerDependencies, proxyDependencies] = [
-    dependenciesOf('load-balancer'),
-    dependenciesOf('kube-proxy'),
+    createDependencies('load-balancer'),
+    createDependencies('kube-proxy'),
   ];
   const balancer = new TcpProxy({
     ...balancerDependencies,
@@ -68,23 +68,23 @@ t.test('a connection through the load balancer and kube-proxy has one trace with
     server.close();
   });
   const joiner = new ConnectionJoiner();
-  let hops = 0;
+  let finishedHopCount = 0;
   for (const { telemetry } of [balancerDependencies, proxyDependencies])
     telemetry.messages.follow((record) => {
-      if (joiner.add(record, 0) && record.hop?.outcome !== 'open') hops += 1;
+      if (joiner.add(record, 0) && record.hop?.outcome !== 'open') finishedHopCount += 1;
     });
   // Sends a request through both proxies, and returns the joined connection record with its route.
   const sendRequest = async (backends: readonly Backend[], text = 'ask', nodes = [node]) => {
     balancer.apply([{ ...listener(hosts.balancer, port, nodes), preferred: { backends: nodes } }]);
     proxy.apply([listener(hosts.proxy, port, backends)]);
     await Promise.all([balancer.settled(), proxy.settled()]);
-    hops = 0;
+    finishedHopCount = 0;
     const client = connect({ host: hosts.balancer, port });
     client
       .on('error', () => client.destroy())
       .resume()
       .write(text);
-    while (hops < 2) await sleep(5);
+    while (finishedHopCount < 2) await sleep(5);
     const joinedConnections = joiner.take(Number.POSITIVE_INFINITY).map(({ connection }) => connection);
     t.equal(joinedConnections.length, 1);
     return joinedConnections.map((connection) => ({
@@ -94,13 +94,13 @@ t.test('a connection through the load balancer and kube-proxy has one trace with
     }))[0];
   };
   const way = 'client load-balancer-1 kube-proxy-1 web-1';
-  t.match(await sendRequest([dead, pod]), { way, result: 'rerouted', sentBytes: 3, receivedBytes: 6 });
+  t.match(await sendRequest([deadPod, pod]), { way, result: 'rerouted', sentBytes: 3, receivedBytes: 6 });
   t.match(await sendRequest([pod]), { way, result: 'ok', service: /^default\/web$/ });
   t.match(await sendRequest([pod], 'ask', [unhealthyNode, node]), {
     hops: [{ attempts: [{ name: 'node-2', result: 'unhealthy' }] }],
   });
   t.match(await sendRequest([pod], 'crash'), { way, result: 'reset', reason: 'web-1 reset the connection' });
-  t.match(await sendRequest([dead]), { result: 'refused', reason: /web-0 refused/ });
+  t.match(await sendRequest([deadPod]), { result: 'refused', reason: /web-0 refused/ });
   isPermitted = false;
   t.match(await sendRequest([pod]), { way, result: 'denied', reason: /NetworkPolicy/ });
 });
@@ -109,7 +109,7 @@ t.test('each UDP flow is counted and recorded once', async (t) => {
   const server = createSocket('udp4', (data, { port, address }) => server.send(data, port, address));
   await once(server.bind(0, hosts.pod), 'listening');
   const { port } = server.address();
-  const dependencies = dependenciesOf('kube-proxy');
+  const dependencies = createDependencies('kube-proxy');
   const { journal, messages } = dependencies.telemetry;
   const counter = new ConnectionCounter(world.timers, journal);
   // The policy check allows the first two flows, and denies the third.
@@ -146,23 +146,23 @@ t.test('each UDP flow is counted and recorded once', async (t) => {
 });
 
 t.test('a UDP flow reports a removed endpoint, a missing response, and a partition', async (t) => {
-  const dependencies = dependenciesOf('kube-proxy');
+  const dependencies = createDependencies('kube-proxy');
   const client = createSocket('udp4');
   await once(client.bind(0, hosts.pod), 'listening');
   t.teardown(() => client.close());
   const { port } = client.address();
   const rules = (host: string) => [listener(hosts.proxy, port, [{ host, port, name: host }])];
   for (const passes of [true, false]) {
-    let datagrams = 0;
+    let datagramCount = 0;
     const forwardDatagram = () => {
-      datagrams += 1;
-      if (datagrams === 1) queueMicrotask(() => proxy.apply(rules(hosts.pod)));
+      datagramCount += 1;
+      if (datagramCount === 1) queueMicrotask(() => proxy.apply(rules(hosts.pod)));
       return passes;
     };
     const link = {
       forwardDatagram,
       isClear: () => false,
-      hold: () => () => 0,
+      scheduleChunk: () => () => 0,
       resets: () => false,
       delayMs: () => 0,
       monotonicMs: () => 0,
@@ -172,7 +172,7 @@ t.test('a UDP flow reports a removed endpoint, a missing response, and a partiti
     proxy.apply(rules(hosts.dead));
     await proxy.settled();
     client.send('ping', port, hosts.proxy);
-    while (datagrams === 0) await sleep(5);
+    while (datagramCount === 0) await sleep(5);
     proxy.stop();
   }
   t.has(
@@ -190,7 +190,7 @@ t.test(
     const server = createServer();
     await once(server.listen(0, hosts.pod), 'listening');
     const port = listeningPort(server);
-    const dependencies = dependenciesOf('kube-proxy');
+    const dependencies = createDependencies('kube-proxy');
     const socketPair = {
       protocol: 'TCP' as const,
       client: { address: '', port: 0 },
@@ -229,14 +229,14 @@ t.test('a connection that a fault resets is counted as failed', async (t) => {
   const server = createServer((socket) => socket.on('error', () => socket.destroy()).resume());
   await once(server.listen(0, hosts.pod), 'listening');
   const port = listeningPort(server);
-  const dependencies = dependenciesOf('kube-proxy');
+  const dependencies = createDependencies('kube-proxy');
   const counter = new ConnectionCounter(world.timers, dependencies.telemetry.journal);
   const outcomes: string[] = [];
   counter.add = (_port, outcome) => void outcomes.push(outcome);
   const link = {
     forwardDatagram: () => true,
     isClear: () => false,
-    hold: () => () => 0,
+    scheduleChunk: () => () => 0,
     resets: () => true,
     delayMs: () => 0,
     monotonicMs: () => 0,

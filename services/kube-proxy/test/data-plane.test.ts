@@ -40,7 +40,7 @@ function listen(server: Server, bindHost: string, port: number): Promise<number>
   });
 }
 
-async function freePort(): Promise<number> {
+async function findFreePort(): Promise<number> {
   const server = createServer();
   const port = await listen(server, host, 0);
   await new Promise((resolve) => server.close(resolve));
@@ -113,7 +113,7 @@ const listener = (port: number, backends: readonly Backend[], affinityMs?: numbe
 t.test('connections are distributed round robin', async (t) => {
   const backends = await Promise.all(['a', 'b', 'c'].map((name) => startBackend(t, name)));
   const { proxy } = startProxy(t);
-  const port = await freePort();
+  const port = await findFreePort();
   proxy.apply([listener(port, backends)]);
   await proxy.settled();
   const backendNames: string[] = [];
@@ -124,7 +124,7 @@ t.test('connections are distributed round robin', async (t) => {
 t.test('a client with session affinity stays with its backend', async (t) => {
   const backends = await Promise.all(['a', 'b'].map((name) => startBackend(t, name)));
   const { proxy } = startProxy(t);
-  const port = await freePort();
+  const port = await findFreePort();
   proxy.apply([listener(port, backends, 60_000)]);
   await proxy.settled();
   const firstBackend = await backendNameAt(port);
@@ -141,21 +141,21 @@ t.test('a client with session affinity stays with its backend', async (t) => {
 
 t.test('connections skip a backend that refuses them, and are reset if all backends refuse', async (t) => {
   const liveBackend = await startBackend(t, 'alive');
-  const dead = { host: '127.0.0.1', port: 1, name: 'dead' };
+  const deadBackend = { host: '127.0.0.1', port: 1, name: 'dead' };
   const { proxy } = startProxy(t);
-  const port = await freePort();
-  proxy.apply([listener(port, [dead, liveBackend, { ...dead, port: 2 }])]);
+  const port = await findFreePort();
+  proxy.apply([listener(port, [deadBackend, liveBackend, { ...deadBackend, port: 2 }])]);
   await proxy.settled();
   const backendNames = await Promise.all(Array.from({ length: 12 }, () => backendNameAt(port)));
   t.strictSame(new Set(backendNames), new Set(['alive']));
-  proxy.apply([listener(port, [dead])]);
+  proxy.apply([listener(port, [deadBackend])]);
   t.equal(await backendNameAt(port), 'ECONNRESET', 'when all backends refuse, the client is reset');
 });
 
 t.test('changed endpoints apply to new connections; existing ones continue', async (t) => {
   const [a, b] = await Promise.all([startBackend(t, 'a'), startBackend(t, 'b')]);
   const { proxy } = startProxy(t);
-  const port = await freePort();
+  const port = await findFreePort();
   proxy.apply([listener(port, [a])]);
   await proxy.settled();
   const existingClient = dial(port);
@@ -172,7 +172,7 @@ t.test(
   async (t) => {
     const a = await startBackend(t, 'a');
     const { proxy } = startProxy(t, 400);
-    const port = await freePort();
+    const port = await findFreePort();
     proxy.apply([listener(port, [a])]);
     await proxy.settled();
     const existingClient = dial(port);
@@ -188,7 +188,7 @@ t.test(
 
 t.test('a connection outlives its Service, and keeps its address in use', async (t) => {
   const { proxy } = startProxy(t);
-  const port = await freePort();
+  const port = await findFreePort();
   proxy.apply([listener(port, [await startBackend(t, 'a')])]);
   await proxy.settled();
   const existingClient = dial(port);
@@ -216,7 +216,7 @@ t.test('connections that plain round robin would have sent to a dead backend cou
     counter: { add: (_port, outcome) => outcomes.push(outcome) },
   });
   t.teardown(() => proxy.stop());
-  const port = await freePort();
+  const port = await findFreePort();
   proxy.apply([listener(port, [{ host: '127.0.0.1', port: 1, name: 'dead' }, await startBackend(t, 'a')])]);
   await proxy.settled();
   for (let index = 0; index < 4; index += 1) await backendNameAt(port);
@@ -228,7 +228,7 @@ t.test('a NodePort that another process uses is logged once, and served when it 
   const { proxy, logged } = startProxy(t);
   const otherServer = createServer((socket) => socket.end('other\n'));
   const port = await listen(otherServer, host, 0);
-  const unusedPort = await freePort();
+  const unusedPort = await findFreePort();
   proxy.apply([listener(port, [a]), listener(unusedPort, [a])]);
   await proxy.settled();
   t.strictSame(proxy.boundAddresses(), [`${host}:${unusedPort}`], 'the other ports are served');
@@ -245,7 +245,7 @@ t.test('a NodePort that another process uses is logged once, and served when it 
 t.test('an address that this machine does not have is logged, and others are served', async (t) => {
   const a = await startBackend(t, 'a');
   const { proxy, logged } = startProxy(t);
-  const port = await freePort();
+  const port = await findFreePort();
   const unbindable = { ...listener(port, [a]), host: '192.0.2.1', key: `192.0.2.1:${port}` };
   proxy.apply([unbindable, listener(port, [a])]);
   await proxy.settled();
@@ -257,7 +257,7 @@ t.test(
   'a hostPort is bound only after the pod listens, so that the pod can bind the port first',
   async (t) => {
     const { proxy } = startProxy(t);
-    const port = await freePort();
+    const port = await findFreePort();
     const podIp = '127.96.7.8';
     const spec = { ...listener(port, [{ host: podIp, port, name: 'pod' }]), afterBackend: true };
     proxy.apply([spec]);
@@ -273,7 +273,7 @@ t.test(
 
 t.test('a hostPort does not wait for a pod in a separate network namespace', async (t) => {
   const { proxy } = startProxy(t);
-  const port = await freePort();
+  const port = await findFreePort();
   proxy.apply([{ ...listener(port, [{ host: '192.0.2.7', port, name: 'pod' }]), afterBackend: true }]);
   await proxy.settled();
   t.strictSame(proxy.boundAddresses(), [`${host}:${port}`]);

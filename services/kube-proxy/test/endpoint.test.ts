@@ -20,12 +20,12 @@ async function serve(name: string): Promise<{ readonly address: Address; close()
 
 async function startTestEndpoint(t: Test, backend: Address) {
   // Open and close a server to find a free port for the endpoint.
-  const front = await serve('');
-  front.close();
+  const frontend = await serve('');
+  frontend.close();
   // The proxy uses real sockets. Only the debug service is in the simulated network.
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('endpoint-0');
-  const forwards = new LiveValue<readonly Forward[]>([{ from: front.address, to: [backend] }]);
+  const forwards = new LiveValue<readonly Forward[]>([{ from: frontend.address, to: [backend] }]);
   const telemetry = silentTelemetry(world, 'endpoint', 'endpoint-0');
   const starting = startEndpoint(world, {
     name: 'endpoint-0',
@@ -40,17 +40,17 @@ async function startTestEndpoint(t: Test, backend: Address) {
   await simulation.run({ untilMs: 100 });
   const endpoint = await starting;
   t.teardown(() => void endpoint.stop());
-  return { front, forwards, simulation, tracer: telemetry.tracer };
+  return { frontend, forwards, simulation, tracer: telemetry.tracer };
 }
 
 t.test('new connections follow a change of the apiserver list', async (t) => {
   const [first, second] = [await serve('first'), await serve('second')];
   t.teardown(first.close);
   t.teardown(second.close);
-  const { front, forwards } = await startTestEndpoint(t, first.address);
-  t.equal(await text(connect(front.address)), 'first');
-  forwards.set([{ from: front.address, to: [second.address] }]);
-  t.equal(await text(connect(front.address)), 'second');
+  const { frontend, forwards } = await startTestEndpoint(t, first.address);
+  t.equal(await text(connect(frontend.address)), 'first');
+  forwards.set([{ from: frontend.address, to: [second.address] }]);
+  t.equal(await text(connect(frontend.address)), 'second');
 });
 
 t.test(
@@ -59,14 +59,14 @@ t.test(
     const server = createServer({ allowHalfOpen: true }).listen(0, host);
     await once(server, 'listening');
     t.teardown(() => void server.close());
-    const { front, simulation, tracer } = await startTestEndpoint(t, { host, port: listeningPort(server) });
+    const { frontend, simulation, tracer } = await startTestEndpoint(t, { host, port: listeningPort(server) });
     const waits: [string, number][] = [];
     tracer.recordStep = (step) => {
       if (step.kind === 'api.hung')
         waits.push([step.subject, Math.round((step.untilMs ?? 0) - (step.timeMs ?? 0))]);
     };
     const openConnection = async (): Promise<{ client: Socket; backend: Socket }> => {
-      const client = connect(front.address);
+      const client = connect(frontend.address);
       client.write('hello');
       const [backend] = await once(server, 'connection');
       await once(backend, 'data');

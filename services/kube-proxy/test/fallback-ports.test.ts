@@ -13,12 +13,12 @@ const listener = (port: number) => ({
 });
 
 t.test('only privileged Service ports get a fallback, which never replaces a declared port', async (t) => {
-  const declared = [
+  const declaredListeners = [
     ...[80, 443, 1_024, 61_443].map(listener),
     { ...listener(81), isHostPort: true as const },
   ];
-  t.strictSame(withFallbackPorts(declared), [
-    ...declared,
+  t.strictSame(withFallbackPorts(declaredListeners), [
+    ...declaredListeners,
     { ...listener(61_080), service: 'default/web:80' },
   ]);
 });

@@ -29,13 +29,13 @@ function podFaults(world: World): PodFaults {
       status: { podIP: ip, podIPs: [{ ip }] },
     }),
   );
-  const source = { start: noop, stop: noop, handle: noop, list: () => pods, synced: true };
+  const source = { start: noop, stop: noop, addHandlers: noop, list: () => pods, synced: true };
   return new PodFaults({
     world,
     telemetry: silentTelemetry(world, 'kube-proxy', 'kube-proxy-1'),
     nodeName: 'node-1',
-    nodes: { get: noop, handle: noop },
-    followPods: () => ({ ...source, whenSynced: async () => undefined }),
+    nodes: { get: noop, addHandlers: noop },
+    createPodInformer: () => ({ ...source, whenSynced: async () => undefined }),
     watch: undefined,
   });
 }
@@ -63,10 +63,10 @@ function expectedEffects(activeFaults: readonly DesiredFault<PodNetworkFault>[])
   const segments: readonly Omit<PodLinkFault, 'kind'>[] = onPath;
   const delayMs = segments.reduce((sum, segment) => sum + (segment.delayMs ?? 0), 0);
   const transmitMs = segments.map(({ bandwidthBytesPerSecond: rate }) => (rate ? (packetBytes * 1_000) / rate : 0));
-  const firstMs = transmitMs.reduce((sum, ms) => sum + ms, delayMs);
+  const firstArrivalMs = transmitMs.reduce((sum, ms) => sum + ms, delayMs);
   const gapMs = Math.max(0, ...transmitMs);
   return {
-    datagramsMs: [firstMs, firstMs + gapMs],
+    datagramsMs: [firstArrivalMs, firstArrivalMs + gapMs],
     streamMs: delayMs + gapMs,
     resets: segments.some(({ reset }) => reset),
   };
@@ -97,7 +97,7 @@ t.test(
           });
         await faults.set(activeFaults);
         const tcp = linkToDb(faults, 'TCP');
-        const streamMs = Math.round(tcp.delayMs('toBackend') + tcp.hold('toBackend', packetBytes)());
+        const streamMs = Math.round(tcp.delayMs('toBackend') + tcp.scheduleChunk('toBackend', packetBytes)());
         const datagramsMs: number[] = [];
         const startMs = simulation.nowMs + 1_000;
         const recordArrival = (): void => void datagramsMs.push(Math.round(simulation.nowMs - startMs));
@@ -121,7 +121,7 @@ t.test('after a fault is healed, queued data is delayed only by the remaining fa
   const startMs = simulation.nowMs;
   const arrivalsMs: number[] = [];
   linkToDb(faults, 'UDP').forwardDatagram('toClient', packetBytes, () => arrivalsMs.push(simulation.nowMs - startMs));
-  const holdMs = linkToDb(faults, 'TCP').hold('toBackend', packetBytes);
+  const holdMs = linkToDb(faults, 'TCP').scheduleChunk('toBackend', packetBytes);
   t.equal(holdMs(), 100_000);
   await slow.heal();
   await simulation.run({ untilMs: startMs + 1_000 });

@@ -4,7 +4,7 @@ import type { EndpointSlice, NetworkPolicy, NetworkPolicySpec, Pod } from '@kube
 import { PolicyIndex } from '@kubelab/network-policy';
 import t from 'tap';
 import { diffTables } from '../src/nftables/table-change.js';
-import { filterTable } from '../src/policy/filter-table.js';
+import { buildFilterTable } from '../src/policy/filter-table.js';
 
 const table = 'ip kubelab_test';
 /**
@@ -35,7 +35,7 @@ function rules(
   pods: readonly Pod[],
   slices: readonly EndpointSlice[] = [],
 ) {
-  return filterTable({
+  return buildFilterTable({
     index: new PolicyIndex({ policies, pods, namespaces: [], slices }),
     podCidr: '10.244.1.0/24',
     nodes: ['192.0.2.1'],
@@ -78,7 +78,7 @@ t.test('a changed policy gets a new chain, and the old one is deleted afterwards
 t.test('connections to pods of other nodes are checked only with checksOtherNodes', async (t) => {
   const pods = [createPod('web-0', 3), createPod('db-0', 104)];
   const table = (checksOtherNodes: boolean) =>
-    filterTable({
+    buildFilterTable({
       index: new PolicyIndex({ policies: [allowWebToDb], pods, namespaces: [] }),
       checksOtherNodes,
       podCidr: '10.244.1.0/24',
@@ -115,7 +115,7 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
       nodes: ['10.244.1.1', 'fd00::1'],
       isLocal: ({ spec }: Pod) => spec?.nodeName === 'node-1',
     };
-    return diffTables('TABLE', undefined, filterTable({ ...input, podCidr })).apply;
+    return diffTables('TABLE', undefined, buildFilterTable({ ...input, podCidr })).apply;
   };
   const maskHashes = (text: string) => text.replace(/\b[cpn][0-9a-f]{16}\b/g, 'NAME');
   const ipv4 = commandsFor('10.244.1.0/24')

@@ -8,7 +8,7 @@ const service: Service = {
   metadata: { name: 'web', namespace: 'default' },
   spec: { clusterIP: '10.96.0.9', ports: [{ port: 80 }] },
 };
-const endpoint = (lastOctet: string, options: Partial<Endpoint>): Endpoint => ({
+const createEndpoint = (lastOctet: string, options: Partial<Endpoint>): Endpoint => ({
   addresses: [`10.0.0.${lastOctet}`],
   conditions: { ready: true },
   ...options,
@@ -37,23 +37,23 @@ const chosenOctets = (endpoints: Endpoint[], options: { zone?: string; local?: b
 };
 
 t.test('zone hints apply if all ready endpoints have them and one names this zone', async (t) => {
-  const onePerZone = [endpoint('1', zone('a')), endpoint('2', zone('b'))];
+  const onePerZone = [createEndpoint('1', zone('a')), createEndpoint('2', zone('b'))];
   const cases: readonly (readonly [string, Endpoint[], { zone?: string; local?: boolean }, string[]])[] = [
     ['own zone', onePerZone, { zone: 'a' }, ['1']],
     ['no zone is known', onePerZone, {}, ['1', '2']],
     ['no hint names this zone', onePerZone, { zone: 'c' }, ['1', '2']],
-    ['one endpoint has no hint', [...onePerZone, endpoint('3', {})], { zone: 'a' }, ['1', '2', '3']],
+    ['one endpoint has no hint', [...onePerZone, createEndpoint('3', {})], { zone: 'a' }, ['1', '2', '3']],
     [
       'an endpoint that is not ready needs no hint',
-      [...onePerZone, endpoint('3', { conditions: { ready: false } })],
+      [...onePerZone, createEndpoint('3', { conditions: { ready: false } })],
       { zone: 'a' },
       ['1'],
     ],
     [
       'the traffic policy Local overrides hints',
       [
-        endpoint('1', { ...zone('b'), nodeName: 'node-1' }),
-        endpoint('2', { ...zone('a'), nodeName: 'node-2' }),
+        createEndpoint('1', { ...zone('b'), nodeName: 'node-1' }),
+        createEndpoint('2', { ...zone('a'), nodeName: 'node-2' }),
       ],
       { zone: 'a', local: true },
       ['1'],
@@ -61,8 +61,8 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
     [
       'node hints override zone hints',
       [
-        endpoint('1', { hints: { forNodes: [{ name: 'node-2' }], forZones: [{ name: 'a' }] } }),
-        endpoint('2', { hints: { forNodes: [{ name: 'node-1' }], forZones: [{ name: 'a' }] } }),
+        createEndpoint('1', { hints: { forNodes: [{ name: 'node-2' }], forZones: [{ name: 'a' }] } }),
+        createEndpoint('2', { hints: { forNodes: [{ name: 'node-1' }], forZones: [{ name: 'a' }] } }),
       ],
       { zone: 'a' },
       ['2'],
@@ -70,8 +70,8 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
     [
       'the zone has only terminating endpoints',
       [
-        endpoint('1', { ...zone('a'), conditions: { ready: false, serving: true, terminating: true } }),
-        endpoint('2', zone('b')),
+        createEndpoint('1', { ...zone('a'), conditions: { ready: false, serving: true, terminating: true } }),
+        createEndpoint('2', zone('b')),
       ],
       { zone: 'a' },
       ['2'],
@@ -82,8 +82,8 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
 });
 
 t.test('pods of hollow (simulated) nodes are not backends, because their IPs are unreachable', async (t) => {
-  const hollow = endpoint('2', { nodeName: 'hollow-0', addresses: ['10.128.0.2'] });
-  t.strictSame(chosenOctets([hollow, endpoint('3', { nodeName: 'node-1', addresses: ['10.128.0.3'] })]), [
+  const hollowEndpoint = createEndpoint('2', { nodeName: 'hollow-0', addresses: ['10.128.0.2'] });
+  t.strictSame(chosenOctets([hollowEndpoint, createEndpoint('3', { nodeName: 'node-1', addresses: ['10.128.0.3'] })]), [
     '3',
   ]);
 });

@@ -69,8 +69,8 @@ t.test('nodes that are excluded or created manually get no connections', async (
     metadata: { name, labels },
     status: { addresses: [{ type: 'InternalIP', address: '10.0.0.1' }] },
   });
-  const excluded = { 'node.kubernetes.io/exclude-from-external-load-balancers': '' };
-  const targets = targetNodes([node('node-1'), node('node-2', excluded), node('mine')], ['node-1', 'node-2']);
+  const exclusionLabels = { 'node.kubernetes.io/exclude-from-external-load-balancers': '' };
+  const targets = targetNodes([node('node-1'), node('node-2', exclusionLabels), node('mine')], ['node-1', 'node-2']);
   t.strictSame(targets, [{ name: 'node-1', host: '10.0.0.1' }]);
 });
 
@@ -101,7 +101,7 @@ t.test('nodes that fail health checks are avoided, even if they accept connectio
   const backends = await Promise.all(
     nodes.map(async ({ host, name }) => (await startBackend(host, name)).backend),
   );
-  const { server: portHolder, backend: front } = await startBackend('127.32.77.9', 'front');
+  const { server: portHolder, backend: frontend } = await startBackend('127.32.77.9', 'front');
   await new Promise((resolve) => portHolder.close(resolve));
   const failureStates = new Map<string, 'paused' | 'dead'>();
   let checkCount = 0;
@@ -116,18 +116,18 @@ t.test('nodes that fail health checks are avoided, even if they accept connectio
     close: () => {},
   }));
   const health = new NodeHealth(checks, { kubelet: 1, proxy: 2 });
-  health.follow(nodes);
+  health.setNodes(nodes);
   const proxy = new TcpProxy({ world, health, telemetry: silentTelemetry(world, 'load-balancer', 'test') });
   t.teardown(() => proxy.stop());
   const serve = (to: readonly Backend[]) => {
     const preferred = { backends: backends.slice(0, 2) };
-    proxy.apply([{ ...front, key: 'front', service: 'web', backends: to, preferred, affinityMs: undefined }]);
+    proxy.apply([{ ...frontend, key: 'front', service: 'web', backends: to, preferred, affinityMs: undefined }]);
   };
   serve(backends);
   await proxy.settled();
   const reachedNodes = async () => {
     nowMs += 60_000;
-    const responses = await Promise.all([1, 2, 3, 4].map(() => text(connect(front)).catch(() => 'refused')));
+    const responses = await Promise.all([1, 2, 3, 4].map(() => text(connect(frontend)).catch(() => 'refused')));
     return [...new Set(responses)].toSorted().join(' ');
   };
   t.equal(checkCount, 0, 'without connections there are no checks');

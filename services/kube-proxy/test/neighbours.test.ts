@@ -10,7 +10,7 @@ import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 const world = createRealWorld({ host: 'kube-proxy-test' });
 const host = '127.96.7.4';
 
-function freePort(): Promise<number> {
+function findFreePort(): Promise<number> {
   const server = createServer();
   return new Promise((resolve) => {
     server.listen(0, host, () => {
@@ -21,10 +21,10 @@ function freePort(): Promise<number> {
 }
 
 t.test('when a kube-proxy exits, another on the machine immediately takes over its addresses', async (t) => {
-  const hubAddress = { host, port: await freePort() };
+  const hubAddress = { host, port: await findFreePort() };
   const listeners = await Promise.all(
     Array.from({ length: 5 }, async () => {
-      const port = await freePort();
+      const port = await findFreePort();
       const backends = [{ host: '127.0.0.1', port: 1, name: 'any' }];
       return { key: `${host}:${port}`, host, port, service: 'default/a', backends, affinityMs: undefined };
     }),
@@ -70,7 +70,7 @@ t.test('a healthCheckNodePort responds like in Kubernetes', async (t) => {
   const telemetry = silentTelemetry(world, 'kube-proxy', 'a');
   const server = new HealthCheckServer({ world, log: telemetry.log, host });
   t.teardown(() => server.stop());
-  const port = await freePort();
+  const port = await findFreePort();
   const sendRequest = async (localEndpoints: number) => {
     server.apply([{ namespace: 'default', name: 'web', port, localEndpoints }]);
     await server.settled();
@@ -103,7 +103,7 @@ t.test('a healthCheckNodePort responds like in Kubernetes', async (t) => {
 
 t.test('a healthCheckNodePort responds in both IP families', async (t) => {
   const { log } = silentTelemetry(world, 'kube-proxy', 'a');
-  const port = await freePort();
+  const port = await findFreePort();
   for (const host of ['0.0.0.0', '::']) {
     const server = new HealthCheckServer({ world, log, host });
     t.teardown(() => server.stop());

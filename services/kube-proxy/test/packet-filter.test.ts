@@ -26,7 +26,7 @@ const pod: Pod = {
   spec: { nodeName: 'node-1', containers: [] },
   status: { podIP: '10.244.1.2' },
 };
-const deny: NetworkPolicy = {
+const denyAllIngress: NetworkPolicy = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
   metadata: { name: 'deny', namespace: 'default' },
@@ -37,7 +37,7 @@ const deny: NetworkPolicy = {
  * A filter with the given policies, which records the commands that it runs. Each command exits with the next
  * of `exitCodes`, or 0.
  */
-function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: number[] = []) {
+function createFilter(policies: NetworkPolicy[], localNode: Node, exitCodes: number[] = []) {
   const commands: string[] = [];
   const world: World = {
     ...real,
@@ -45,12 +45,12 @@ function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: numbe
       ...real.processes,
       run: async ({ command, stdin }) => {
         commands.push(`${command} ${new TextDecoder().decode(stdin).trim()}`);
-        const empty = new Uint8Array();
+        const noOutput = new Uint8Array();
         return {
           exitCode: exitCodes.shift() ?? 0,
           signal: null,
-          stdout: empty,
-          stderr: empty,
+          stdout: noOutput,
+          stderr: noOutput,
           timedOut: false,
         };
       },
@@ -60,7 +60,7 @@ function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: numbe
     world,
     log,
     nodeName: 'node-1',
-    nodes: { get: () => localNode, handle: () => undefined },
+    nodes: { get: () => localNode, addHandlers: () => undefined },
     policies: {
       synced: true,
       nodes: () => [localNode],
@@ -80,8 +80,8 @@ function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: numbe
 }
 
 t.test('the nftables table exists only while there are NetworkPolicies', async (t) => {
-  const policies = [deny];
-  const { filter, apply } = filterWith(policies, createNode('True'));
+  const policies = [denyAllIngress];
+  const { filter, apply } = createFilter(policies, createNode('True'));
   t.teardown(() => filter.stop());
   const [firstCommand = '', ...otherCommands] = await apply(1);
   t.match(firstCommand, /^nft add table ip kubelab_10\.244\.1\.0\ndelete table [\s\S]* drop\n/);
@@ -93,7 +93,7 @@ t.test('the nftables table exists only while there are NetworkPolicies', async (
 });
 
 t.test('after a failure, the whole table is written again', async (t) => {
-  const { filter, apply } = filterWith([deny], createNode('True'), [1]);
+  const { filter, apply } = createFilter([denyAllIngress], createNode('True'), [1]);
   t.teardown(() => filter.stop());
   const [failedCommand, retriedCommand] = await apply(2);
   t.ok(failedCommand);
@@ -101,7 +101,7 @@ t.test('after a failure, the whole table is written again', async (t) => {
 });
 
 t.test('policies are not written on a node that cannot filter packets', async (t) => {
-  const { filter, apply } = filterWith([deny], createNode('False'));
+  const { filter, apply } = createFilter([denyAllIngress], createNode('False'));
   t.teardown(() => filter.stop());
   t.strictSame(await apply(0), []);
 });

@@ -27,7 +27,7 @@ const createService = (spec: Service['spec'], ingress: { ip: string; ipMode?: st
   status: { loadBalancer: { ingress } },
 });
 
-const endpoint = (address: string, nodeName: string, conditions = {}): Endpoint => ({
+const createEndpoint = (address: string, nodeName: string, conditions = {}): Endpoint => ({
   addresses: [address],
   conditions: { ready: true, serving: true, terminating: false, ...conditions },
   nodeName,
@@ -50,14 +50,14 @@ const routesOf = (
 ) =>
   desiredListeners({
     services,
-    slices: [slice(endpoints), slice([endpoint('fd00::1', 'node-1')], 'IPv6')],
+    slices: [slice(endpoints), slice([createEndpoint('fd00::1', 'node-1')], 'IPv6')],
     nodeName: 'node-1',
     nodePortHosts: ['0.0.0.0'],
     ...overrides,
   }).map((listener) => [listener.key, ...backendsFor(listener, client).map(({ host }) => host)].join(' '));
 
 /** One endpoint on each node. "1.1" and "1.2" are short stand-ins for pod IPs. */
-const onBothNodes = [endpoint('1.1', 'node-1'), endpoint('1.2', 'node-2')];
+const onBothNodes = [createEndpoint('1.1', 'node-1'), createEndpoint('1.2', 'node-2')];
 const local = { type: 'LoadBalancer', externalTrafficPolicy: 'Local' };
 
 t.test('each address of a Service is served by endpoints of its family', async (t) => {
@@ -161,15 +161,15 @@ t.test('at an address that nodes share, the node of the client determines the en
 });
 
 t.test('terminating endpoints are used if none is ready, for each traffic policy separately', async (t) => {
-  const terminating = endpoint('1.1', 'node-1', { ready: false, terminating: true });
-  const unready = endpoint('1.3', 'node-1', { ready: false, serving: false });
-  t.strictSame(routesOf([createService(local)], [terminating, unready, endpoint('1.2', 'node-2')]), [
+  const terminating = createEndpoint('1.1', 'node-1', { ready: false, terminating: true });
+  const unready = createEndpoint('1.3', 'node-1', { ready: false, serving: false });
+  t.strictSame(routesOf([createService(local)], [terminating, unready, createEndpoint('1.2', 'node-2')]), [
     '10.96.0.9:80 1.2',
     '0.0.0.0:30080 1.1',
   ]);
   const [firstListener] = desiredListeners({
     services: [createService({})],
-    slices: [slice([terminating, unready, endpoint('1.2', 'node-2')])],
+    slices: [slice([terminating, unready, createEndpoint('1.2', 'node-2')])],
     nodeName: 'node-1',
     nodePortHosts: [],
   });
@@ -197,7 +197,7 @@ t.test('a health check counts the ready endpoints of the node', async (t) => {
     healthChecks({
       services,
       nodeName,
-      slices: [slice([...onBothNodes, endpoint('1.3', 'node-1', { ready: false })])],
+      slices: [slice([...onBothNodes, createEndpoint('1.3', 'node-1', { ready: false })])],
     });
   const expectedFields = { namespace: 'default', name: 'web', port: 31_000 };
   t.strictSame(healthChecksOn('node-1'), [{ ...expectedFields, localEndpoints: 1 }]);

@@ -72,10 +72,10 @@ t.test('connections use round robin, skip a dead backend, and are refused withou
     new Set([await sendRequest(port), await sendRequest(port)]),
     new Set(['127.64.9.2', '127.64.9.3']),
   );
-  const dead = { host: '127.64.9.9', port: 9, name: 'dead' };
-  proxy.apply([listener([dead, ...backends.slice(0, 1)])]);
+  const deadBackend = { host: '127.64.9.9', port: 9, name: 'dead' };
+  proxy.apply([listener([deadBackend, ...backends.slice(0, 1)])]);
   t.strictSame([await sendRequest(port), await sendRequest(port)], ['127.64.9.2', '127.64.9.2']);
-  proxy.apply([listener([dead])]);
+  proxy.apply([listener([deadBackend])]);
   t.equal(await sendRequest(port), 'ECONNRESET');
   isPermitted = false;
   t.equal(await sendRequest(port), 'ECONNRESET');

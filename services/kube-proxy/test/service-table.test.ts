@@ -124,12 +124,12 @@ t.test(
       externalTrafficPolicy: 'Local',
     });
     const table = textOf(tableOf([local], [slice({ '10.244.2.2': 'node-2' })]));
-    const [external = ''] = table.filter((line) => line.startsWith('service-nodeports'));
+    const [nodePortRule = ''] = table.filter((line) => line.startsWith('service-nodeports'));
     t.strictSame(
       table.filter((line) => line.startsWith('no-endpoint')),
       ['no-endpoint-services: 10.96.0.7 . tcp . 80 : drop', 'no-endpoint-nodeports: tcp . 30080 : drop'],
     );
-    t.match(external, /^service-nodeports: tcp \. 30080 : goto external-#1-/);
+    t.match(nodePortRule, /^service-nodeports: tcp \. 30080 : goto external-#1-/);
     t.strictSame(
       table
         .filter((line) => line.startsWith('external-'))
@@ -152,12 +152,12 @@ t.test('loadBalancerSourceRanges apply to the node itself, too', async (t) => {
       { type: 'LoadBalancer', loadBalancerSourceRanges },
       { status: { loadBalancer: { ingress: [{ ip: '10.97.0.1' }] } } },
     );
-  const firewall = (ranges: string[]) =>
+  const firewallRulesFor = (ranges: string[]) =>
     textOf(tableOf([createBalancerService(ranges)], [slice({ '10.244.1.2': 'node-1' })]))
       .filter((line) => line.startsWith('firewall-#'))
       .map((line) => line.replace(/^.*?: /, ''));
-  t.strictSame(firewall(['203.0.113.0/24']), ['ip saddr 203.0.113.0/24 return', 'drop']);
-  t.strictSame(firewall(['192.0.2.0/24', '2001:db8::/32']), [
+  t.strictSame(firewallRulesFor(['203.0.113.0/24']), ['ip saddr 203.0.113.0/24 return', 'drop']);
+  t.strictSame(firewallRulesFor(['192.0.2.0/24', '2001:db8::/32']), [
     'ip saddr 192.0.2.0/24 return',
     'fib saddr type local return',
     'drop',
@@ -228,7 +228,7 @@ t.test('the IPv6 rules match the IPv4 rules, apart from the addresses', async (t
 
 t.test('listeners and endpoints on loopback addresses are left out of the kernel rules', async (t) => {
   const ports = [{ name: 'http', port: 80, nodePort: 30_080 }];
-  const hosts = (endpoint: string) =>
+  const kernelHostsFor = (endpoint: string) =>
     desiredListeners({
       nodeName: 'node-1',
       nodePortHosts: ['10.64.1.1', '127.0.0.1'],
@@ -237,8 +237,8 @@ t.test('listeners and endpoints on loopback addresses are left out of the kernel
     })
       .filter(isInKernel)
       .map(({ host }) => host);
-  t.strictSame(hosts('10.64.1.2'), ['10.96.0.7', '10.64.1.1']);
-  t.strictSame(hosts('127.0.0.1'), []);
+  t.strictSame(kernelHostsFor('10.64.1.2'), ['10.96.0.7', '10.64.1.1']);
+  t.strictSame(kernelHostsFor('127.0.0.1'), []);
 });
 
 t.test('text that is not an address does not get into the rules', async (t) => {
@@ -287,15 +287,15 @@ t.test('UDP flows to removed endpoints are found', async (t) => {
     ports: [{ name: 'http', port: 53, protocol: 'UDP', nodePort: 30_053 }],
     type: 'NodePort',
   });
-  const entry = (to: string, endpoint: string) =>
+  const conntrackEntry = (to: string, endpoint: string) =>
     `udp      17 28 src=10.244.1.9 dst=${to.replace(':', ' sport=4444 dport=')} [UNREPLIED] src=${endpoint} dst=10.244.1.9 sport=5353 dport=4444 mark=0 use=1`;
   const entries = [
-    entry('10.96.0.7:53', '10.244.1.2'),
-    entry('10.96.0.7:53', '10.244.1.3'),
-    entry('10.96.0.7:53', '10.96.0.7'),
-    entry('10.96.0.7:54', '10.244.1.3'),
-    entry('192.0.2.1:30053', '10.244.1.3'),
-    entry('198.51.100.7:30053', '198.51.100.7'),
+    conntrackEntry('10.96.0.7:53', '10.244.1.2'),
+    conntrackEntry('10.96.0.7:53', '10.244.1.3'),
+    conntrackEntry('10.96.0.7:53', '10.96.0.7'),
+    conntrackEntry('10.96.0.7:54', '10.244.1.3'),
+    conntrackEntry('192.0.2.1:30053', '10.244.1.3'),
+    conntrackEntry('198.51.100.7:30053', '198.51.100.7'),
     '',
   ];
   const listeners = listenersOf([dns], [slice({ '10.244.1.2': 'node-1' }, 5353, 'UDP')]);

@@ -79,7 +79,7 @@ const link: Link = {
   isClear(way) {
     return this.delayMs(way) === 0;
   },
-  hold: () => () => 0,
+  scheduleChunk: () => () => 0,
   resets: () => false,
   forwardDatagram: () => false,
   wait: (_waitMs, then) => world.timers.setTimeout(then, 100),

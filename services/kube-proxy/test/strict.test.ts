@@ -10,14 +10,14 @@ import { diffTables } from '../src/nftables/table-change.js';
 import { Balancer } from '../src/proxy/balancer.js';
 import type { Backend } from '../src/rules/endpoints.js';
 
-const dead = { name: 'dead', host: '10.244.2.2', port: 80, nodeName: 'node-2' };
-const healthy = { ...dead, name: 'healthy', host: '10.244.2.3' };
+const deadBackend = { name: 'dead', host: '10.244.2.2', port: 80, nodeName: 'node-2' };
+const healthyBackend = { ...deadBackend, name: 'healthy', host: '10.244.2.3' };
 const listener = {
   key: 'web',
   host: '10.96.0.7',
   port: 80,
   service: 'default/web',
-  backends: [dead, healthy],
+  backends: [deadBackend, healthyBackend],
   affinityMs: undefined,
 };
 
@@ -26,12 +26,12 @@ t.test('a strict proxy chooses at random, never retries, and ignores failures', 
   const choiceInput = { client: '10.244.1.2', nowMs: 0, refusedBackends: [] };
   const sampleChoices = (affinityMs?: number) =>
     Array.from({ length: 400 }, () => balancer.choose({ ...listener, affinityMs }, choiceInput)?.name);
-  balancer.markFailed(dead, 0);
+  balancer.markFailed(deadBackend, 0);
   // The dead backend still gets about half of the 400 connections.
   t.ok(Math.abs(sampleChoices().filter((name) => name === 'dead').length - 200) < 40);
   // Round robin would never choose the same backend three times in a row.
   t.match(sampleChoices().join(), 'dead,dead,dead');
-  t.equal(balancer.choose(listener, { ...choiceInput, refusedBackends: [dead] }), undefined);
+  t.equal(balancer.choose(listener, { ...choiceInput, refusedBackends: [deadBackend] }), undefined);
   t.equal(balancer.choose({ ...listener, backends: [] }, choiceInput), undefined);
   t.equal(new Set(sampleChoices(1_000)).size, 1, 'session affinity still applies');
 });
@@ -67,7 +67,7 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
     t.pass(t.name, { skip: 'needs user namespaces, iproute2 and nftables' });
     return;
   }
-  const destinations = async (pinsHandshakes: boolean) => {
+  const findSynDestinations = async (pinsHandshakes: boolean) => {
     const tableTo = (backend: Backend) =>
       serviceTable({
         listeners: [{ ...listener, backends: [backend] }],
@@ -77,11 +77,11 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
         neighbours: new Map(),
         pinsHandshakes,
       });
-    const initialRules = diffTables('ip proxy', undefined, tableTo(dead)).apply;
-    const ruleUpdate = diffTables('ip proxy', tableTo(dead), tableTo(healthy)).apply;
+    const initialRules = diffTables('ip proxy', undefined, tableTo(deadBackend)).apply;
+    const ruleUpdate = diffTables('ip proxy', tableTo(deadBackend), tableTo(healthyBackend)).apply;
     const args = [...unshareFlags, 'bash', '-c', handshakeScript, 'bash', initialRules, ruleUpdate];
     const { stdout } = await promisify(execFile)('unshare', args, { env, timeout: 25_000 });
     return stdout.match(/10\.[\d.]+/g)?.sort();
   };
-  t.strictSame(await Promise.all([true, false].map(destinations)), [[dead.host], [dead.host, healthy.host]]);
+  t.strictSame(await Promise.all([true, false].map(findSynDestinations)), [[deadBackend.host], [deadBackend.host, healthyBackend.host]]);
 });

@@ -49,7 +49,7 @@ async function startBackend(
   };
 }
 
-async function freePort(t: Test): Promise<number> {
+async function findFreePort(t: Test): Promise<number> {
   const socket = await bindSocket(t, host);
   const { port } = socket.address();
   await new Promise<void>((resolve) => socket.close(resolve));
@@ -87,7 +87,7 @@ async function startProxy(t: Test, flowsMax?: number) {
   });
   const proxy = new UdpProxy({ world, telemetry, ...(flowsMax === undefined ? {} : { flowsMax }) });
   t.teardown(() => proxy.stop());
-  const port = await freePort(t);
+  const port = await findFreePort(t);
   const serve = async (backends: readonly Backend[], overrides: Partial<DesiredListener> = {}) => {
     const key = `${host}:${port}/UDP`;
     proxy.apply([
@@ -105,7 +105,7 @@ t.test('each UDP client keeps its backend, and gets its own responses', async (t
   const [sendFromFirst, sendFromSecond] = [await connectClient(t, port), await connectClient(t, port)];
   t.strictSame(await Promise.all([sendFromFirst('1'), sendFromSecond('2')]), ['a:1', 'b:2']);
   t.strictSame(await Promise.all([sendFromFirst('3'), sendFromSecond('4')]), ['a:3', 'b:4']);
-  t.equal(proxy.flows(), 2);
+  t.equal(proxy.flowCount(), 2);
   const large = 'x'.repeat(60_000);
   t.equal(await sendFromFirst(large), `a:${large}`, 'a datagram may be as long as UDP allows');
 });
@@ -123,7 +123,7 @@ t.test('a datagram that an endpoint refuses is sent to another one', async (t) =
   t.equal(await request('2'), 'c:2', 'a later datagram');
   c.stop();
   t.equal(await request('3'), 'silence', 'if all endpoints refuse, the datagram is lost');
-  t.equal(proxy.flows(), 0);
+  t.equal(proxy.flowCount(), 0);
 });
 
 t.test('a removed endpoint gets no further datagrams', async (t) => {
@@ -170,7 +170,7 @@ t.test('the number of UDP flows is limited: the flow that was idle longest is cl
   await serve([a]);
   const clients = [await connectClient(t, port), await connectClient(t, port), await connectClient(t, port)];
   for (const index of [0, 1, 0, 2, 0]) t.equal(await clients[index]?.(`${index}`), `a:${index}`);
-  t.equal(proxy.flows(), 2);
+  t.equal(proxy.flowCount(), 2);
   t.equal(a.sourcePorts[4], a.sourcePorts[0], 'the oldest flow stays, because it was used again');
   t.equal(await clients[1]?.('again'), 'a:again', 'a closed flow is reopened on demand');
 });

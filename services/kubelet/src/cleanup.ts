@@ -13,7 +13,7 @@ import { stopLogWriter } from './runtime/log-writer.js';
 import { unmountBelow } from './runtime/mounts.adapter.js';
 import { killPodProcesses, tearDownNamespaceNode } from './runtime/namespace/end-node.js';
 import { namesIn, readRecord, writeRecord } from './runtime/process/files.js';
-import { deviceOf, removePodAddress } from './runtime/process/network.js';
+import { podInterfaceOf, removePodAddress } from './runtime/process/network.js';
 import { recordedProcess } from './runtime/recorded.js';
 import { endRemoteNode, stopRemotePod } from './runtime/remote/node.js';
 import { readSandbox } from './runtime/sandbox-record.js';
@@ -39,9 +39,9 @@ interface StopOptions {
  */
 export async function stopAllPods(world: World, options: StopOptions): Promise<string | undefined> {
   const { dataDirectory, keepsCuts = false } = options;
-  const faults = await readFaultFile(world, dataDirectory);
-  const hasCuts = faults?.hasCuts === true;
-  const keepsNetwork = keepsCuts && faults?.faults.some(({ fault }) => !('pods' in fault)) === true;
+  const faultFile = await readFaultFile(world, dataDirectory);
+  const hasPartitions = faultFile?.hasCuts === true;
+  const keepsNetwork = keepsCuts && faultFile?.faults.some(({ fault }) => !('pods' in fault)) === true;
   const problems: string[] = [];
   // The pods must die even if the network cannot be changed, as when a rootless cluster's namespaces are
   // gone.
@@ -50,12 +50,12 @@ export async function stopAllPods(world: World, options: StopOptions): Promise<s
   };
   await stopResets(world, dataDirectory);
   if (keepsNetwork) await runSilenceScript(world, dataDirectory, 'route').catch(recordProblem);
-  if (hasCuts && (keepsNetwork || !keepsCuts))
+  if (hasPartitions && (keepsNetwork || !keepsCuts))
     await runSilenceScript(world, dataDirectory, 'unplug').catch(recordProblem);
   const warning = await killAllPods(world, options, keepsNetwork);
   await new Freezer(world, dataDirectory).thaw(() => true);
-  if (faults !== undefined && !keepsCuts) {
-    if (hasCuts) await removeCuts(world, dataDirectory).catch(recordProblem);
+  if (faultFile !== undefined && !keepsCuts) {
+    if (hasPartitions) await removeCuts(world, dataDirectory).catch(recordProblem);
     if (problems.length === 0) await world.disk.remove(faultFileOf(dataDirectory));
   }
   return [warning, ...problems].filter(Boolean).join('; ') || undefined;
@@ -82,7 +82,7 @@ async function killAllPods(
   await tearDownNamespaceNode(world, options.dataDirectory, { keepsNetwork });
   const leftoverWarning = await endRemoteNode(world, options.dataDirectory);
   if (!(await disk.exists(podsDirectory))) return leftoverWarning;
-  const device = deviceOf(options.network ?? 'loopback');
+  const device = podInterfaceOf(options.network ?? 'loopback');
   const killed: ProcessReference[] = [];
   for (const uid of await disk.list(podsDirectory)) {
     const sandbox = await readSandbox<PodSandbox>(world, `${podsDirectory}/${uid}`);

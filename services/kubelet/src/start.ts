@@ -173,7 +173,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     rejects: () => shutdown.hasStarted,
     metrics,
     started: (ids) => stats.started(ids),
-    dnsOf: (pod) => dnsOf(world, config, pod),
+    dnsOf: (pod) => resolvePodDns(world, config, pod),
   });
   const waitingOf: LogDependencies['waitingOf'] = (uid, container) => pods.manager.waitingOf(uid, container);
   const { dataDirectory, evictionHard: thresholds = parseThresholds(evictionHardDefault) } = config;
@@ -263,7 +263,7 @@ async function openNodeRuntime(
   return { ...opened, faults: await openNodeFaults(world, config, opened.runtime) };
 }
 
-async function dnsOf(world: World, config: KubeletConfig, pod: Pod) {
+async function resolvePodDns(world: World, config: KubeletConfig, pod: Pod) {
   const { resolvConf = '/etc/resolv.conf', clusterDns = noClusterDns } = config;
   const isolatedPods = config.runtime === 'namespace' || config.runtimeSocket !== undefined;
   return podDns(pod, { isolatedPods, ...clusterDns }, await readResolvConf(world, resolvConf));

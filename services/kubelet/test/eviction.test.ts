@@ -75,21 +75,21 @@ t.test('one pod is evicted per check, until enough memory is free', async (t) =>
   const world = simulation.world('node-1');
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');
   const runningCandidates = [createCandidate('a', 10), createCandidate('b', 60), createCandidate('c', 30)];
-  const evicted: string[] = [];
+  const evictedNames: string[] = [];
   const manager = new EvictionManager({
     world,
     log,
     thresholds: parseThresholds('nodefs.available<1Mi,memory.available<100Mi'),
     readAvailableBytes: async (signal) =>
-      signal === 'memory.available' ? (evicted.length < 2 ? 0 : 200 * mebi) : undefined,
-    getCandidates: async () => runningCandidates.filter(({ pod }) => !evicted.includes(pod.metadata.name)),
-    evict: (pod) => void evicted.push(pod.metadata.name),
+      signal === 'memory.available' ? (evictedNames.length < 2 ? 0 : 200 * mebi) : undefined,
+    getCandidates: async () => runningCandidates.filter(({ pod }) => !evictedNames.includes(pod.metadata.name)),
+    evict: (pod) => void evictedNames.push(pod.metadata.name),
   });
   manager.start();
   await simulation.run({ untilMs: 15_000 });
-  t.strictSame(evicted, ['b']);
+  t.strictSame(evictedNames, ['b']);
   await simulation.run({ untilMs: 60_000 });
-  t.strictSame(evicted, ['b', 'c']);
+  t.strictSame(evictedNames, ['b', 'c']);
   manager.stop();
 });
 

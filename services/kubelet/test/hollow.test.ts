@@ -17,7 +17,7 @@ import { PodApi } from './pod-api.js';
 
 const minute = 60_000;
 
-interface Fleet {
+interface HollowCluster {
   readonly simulation: Simulation;
   readonly world: World;
   readonly api: PodApi;
@@ -39,8 +39,8 @@ interface Fleet {
  */
 function startFleet(
   nodeCount: number,
-  options: { readonly on?: Fleet; readonly startDelayMs?: number } = {},
-): Fleet {
+  options: { readonly on?: HollowCluster; readonly startDelayMs?: number } = {},
+): HollowCluster {
   const simulation = options.on?.simulation ?? createSimulation({ seed: 1 });
   const world = options.on?.world ?? simulation.world('hollow');
   const api = options.on?.api ?? new PodApi();
@@ -108,8 +108,8 @@ t.test("durations are parsed, and annotations set a container's run time and exi
   const durations = { '250ms': 250, '1m30s': 90_000, '1.5s': 1_500, '0': 0, '1h': 3_600_000 };
   for (const [text, ms] of Object.entries(durations)) t.equal(periodMs(text), ms, text);
   for (const text of ['', '5', 's', '5s x', '-1s']) t.equal(periodMs(text), undefined, text);
-  const forever = { runMs: Number.POSITIVE_INFINITY, exitCode: 0, readyMs: 0, stopMs: 0 };
-  t.match(lifecycleOf({}, 'main', 0), forever);
+  const defaultLifecycle = { runMs: Number.POSITIVE_INFINITY, exitCode: 0, readyMs: 0, stopMs: 0 };
+  t.match(lifecycleOf({}, 'main', 0), defaultLifecycle);
   const annotations = {
     'hollow.kubelab.dev/run-duration': '5s',
     'other.hollow.kubelab.dev/run-duration': '7s',
@@ -266,8 +266,8 @@ t.test('hollow pods follow their start, readiness and stop delays', async (t) =>
 t.test('hollow containers complete, fail, and restart with back-off', async (t) => {
   const cluster = startFleet(1);
   cluster.addPod('job', { spec: { restartPolicy: 'Never' } });
-  const failing = { 'hollow.kubelab.dev/exit-code': '3' };
-  cluster.addPod('bad', { spec: { restartPolicy: 'Never' }, annotations: failing });
+  const failureAnnotations = { 'hollow.kubelab.dev/exit-code': '3' };
+  cluster.addPod('bad', { spec: { restartPolicy: 'Never' }, annotations: failureAnnotations });
   cluster.addPod('twice', { annotations: { 'hollow.kubelab.dev/failures': '3' } });
   const init = [{ name: 'setup', image: 'busybox' }];
   cluster.addPod('initialized', { spec: { initContainers: init } });
@@ -414,13 +414,13 @@ t.test('500 nodes and 2,000 pods: every pod runs after one status write', async 
 t.test('a bounded transport limits concurrent calls, in order, also after failures', async (t) => {
   const resolvers: (() => void)[] = [];
   const started: string[] = [];
-  let failing = false;
+  let shouldFail = false;
   const transport = boundedTransport(
     {
       request: async ({ path }) => {
         started.push(path);
         await new Promise<void>((resolve) => resolvers.push(resolve));
-        if (failing) throw new Error('broke');
+        if (shouldFail) throw new Error('broke');
         return { code: 200, headers: {}, body: new Uint8Array() };
       },
       stream: () => Promise.reject(new Error('none')),
@@ -434,11 +434,11 @@ t.test('a bounded transport limits concurrent calls, in order, also after failur
   const nextTick = () => new Promise((resolve) => setImmediate(resolve));
   await nextTick();
   t.strictSame(started, ['a', 'b']);
-  failing = true;
+  shouldFail = true;
   resolvers[0]?.();
   await nextTick();
   t.strictSame(started, ['a', 'b', 'c']);
-  failing = false;
+  shouldFail = false;
   for (let index = 1; index < 4; index += 1) {
     resolvers[index]?.();
     await nextTick();

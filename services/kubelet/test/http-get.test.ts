@@ -30,9 +30,9 @@ t.test('an httpGet probe uses its scheme, and accepts any certificate', async (t
     const port = typeof address === 'object' && address !== null ? address.port : 0;
     const container: Container = { name: 'web', ports: [{ name: 'web', containerPort: port }] };
     const target = { container, podIp: '127.0.0.1', userAgent: 'kube-probe/1.34' };
-    const get = (path: string) => httpGetOnce({ scheme, port: 'web', path }, target, 5_000);
-    t.match(await get('/healthz'), { ok: true }, scheme);
-    t.match(await get('/other'), { ok: false, output: 'HTTP probe failed with statuscode: 500' });
+    const probePath = (path: string) => httpGetOnce({ scheme, port: 'web', path }, target, 5_000);
+    t.match(await probePath('/healthz'), { ok: true }, scheme);
+    t.match(await probePath('/other'), { ok: false, output: 'HTTP probe failed with statuscode: 500' });
     const getWithHeader = (value: string) =>
       httpGetOnce(
         { scheme, port: 'web', path: '/healthz', httpHeaders: [{ name: 'x-odd', value }] },
@@ -41,10 +41,10 @@ t.test('an httpGet probe uses its scheme, and accepts any certificate', async (t
       );
     t.match(await getWithHeader('Zoë 漢'), { ok: true }, 'UTF-8 in a header');
     t.match(await getWithHeader('a\r\nb'), { ok: false, output: /Invalid character in header content/ });
-    t.match(await get('/ü 漢'), { ok: false, output: /statuscode: 500/ }, 'a path is escaped');
+    t.match(await probePath('/ü 漢'), { ok: false, output: /statuscode: 500/ }, 'a path is escaped');
     await new Promise((resolve) => server.close(resolve));
     const refusalMessage = `Get "${scheme.toLowerCase()}://127.0.0.1:${port}/x": dial tcp 127.0.0.1:${port}: connect: connection refused`;
-    t.match(await get('x'), { ok: false, output: refusalMessage, refused: true });
+    t.match(await probePath('x'), { ok: false, output: refusalMessage, refused: true });
   }
 });
 
@@ -70,19 +70,19 @@ t.test('redirects are followed on the same host; the timeout covers headers and 
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
   const target = { container: { name: 'web' }, podIp: '127.0.0.1', userAgent: 'kube-probe/1.34' };
-  const get = (path: string, timeoutMs = 10_000) => httpGetOnce({ port, path }, target, timeoutMs);
-  t.match(await get('/to-fine'), { ok: true });
-  t.match(await get('/to-broken'), { ok: false, hasResponse: true, output: /statuscode: 500/ });
-  t.match(await get('/away'), { ok: true }, 'a redirect to another host is not followed');
-  t.match(await get('/round'), { ok: false, output: /stopped after 10 redirects/ });
+  const probePath = (path: string, timeoutMs = 10_000) => httpGetOnce({ port, path }, target, timeoutMs);
+  t.match(await probePath('/to-fine'), { ok: true });
+  t.match(await probePath('/to-broken'), { ok: false, hasResponse: true, output: /statuscode: 500/ });
+  t.match(await probePath('/away'), { ok: true }, 'a redirect to another host is not followed');
+  t.match(await probePath('/round'), { ok: false, output: /stopped after 10 redirects/ });
   for (const path of ['/slow-head', '/slow-body'])
-    t.match(await get(path, 300), { ok: false, output: /context deadline exceeded/ }, path);
-  const hook = (path: string) =>
+    t.match(await probePath(path, 300), { ok: false, output: /context deadline exceeded/ }, path);
+  const runHttpHook = (path: string) =>
     runHook(
       { world: createRealWorld({ host: 'hook-test' }), runtime: Object.create(null) },
       { httpGet: { port, path } },
       { container: target.container, containerId: '', podIp: target.podIp },
       10_000,
     );
-  t.equal(await hook('/broken'), undefined, 'any HTTP response counts as success');
+  t.equal(await runHttpHook('/broken'), undefined, 'any HTTP response counts as success');
 });

@@ -48,33 +48,33 @@ t.test('pods without storage limits are not measured; critical pods are not evic
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');
   const unlimited = shellPod('free', '');
   const criticalPod = shellPod('critical', '', { priority: 2_000_000_000 }, withStorageLimit('1Mi'));
-  const greedy = shellPod('greedy', '', {}, withStorageLimit('1Mi'));
+  const greedyPod = shellPod('greedy', '', {}, withStorageLimit('1Mi'));
   const measured: string[] = [];
-  const evicted: string[] = [];
+  const evictedNames: string[] = [];
   const manager = new LocalStorageManager({
     world,
     log,
-    listPods: () => [unlimited, criticalPod, greedy],
+    listPods: () => [unlimited, criticalPod, greedyPod],
     measure: async ({ metadata }) => {
       measured.push(metadata.name);
       return { ...noUse, total: 2 * mebi };
     },
-    evict: ({ metadata }) => void evicted.push(metadata.name),
+    evict: ({ metadata }) => void evictedNames.push(metadata.name),
   });
   manager.start();
   await simulation.run({ untilMs: 15_000 });
   manager.stop();
   t.strictSame(measured, ['greedy']);
-  t.strictSame(evicted, ['greedy']);
+  t.strictSame(evictedNames, ['greedy']);
 });
 
 t.test('disk usage includes files in nested folders', async (t) => {
   const folder = freshDirectory();
   t.teardown(() => world.disk.remove(folder));
   await world.disk.makeDirectory(`${folder}/a/b`);
-  const empty = await diskUse(folder);
+  const baselineBytes = await diskUse(folder);
   await world.disk.writeFileAtomic(`${folder}/a/b/file`, 'x'.repeat(mebi));
-  const used = (await diskUse(folder)) - empty;
+  const used = (await diskUse(folder)) - baselineBytes;
   t.ok(used >= mebi && used < mebi + 64 * 1024, `${used}`);
   t.equal(await diskUse(`${folder}/absent`), 0);
 });
@@ -98,10 +98,10 @@ t.test('memory limits count the private memory of a container', async (t) => {
   );
   const runningStateGetter = (name: string) => () => main(api.pod(name))?.state?.running;
   for (const name of ['modest', 'free', 'forked']) await eventually(`${name} runs`, runningStateGetter(name));
-  const forkedStats = async () =>
+  const readForkedStats = async () =>
     (await kubelet.runtime.ListContainerStats()).find((stats) => stats.podSandboxId === 'uid-forked');
   // Wait until the summed RSS, which counts shared pages once per worker, is well above the 100Mi limit.
-  while (((await forkedStats())?.memoryBytes ?? 0) < 150 * mebi) await world.timers.sleep(25);
+  while (((await readForkedStats())?.memoryBytes ?? 0) < 150 * mebi) await world.timers.sleep(25);
   const getGreedyTermination = () => main(api.pod('greedy'))?.state?.terminated;
   while (getGreedyTermination() === undefined) {
     await kubelet.runtime.enforceMemoryLimits();

@@ -74,7 +74,7 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
     peer.close();
     podProcess.kill();
   });
-  const flows = async () => {
+  const sampleFlows = async () => {
     const { pods } = await sampler.sample();
     return Object.fromEntries((pods[0]?.flows ?? []).map((flow) => [flow.direction, flow]));
   };
@@ -90,7 +90,7 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
   await once(outgoing, 'data');
   outgoing.write('y'.repeat(70));
   await once(podProcess.stdout, 'data');
-  t.hasStrict(await flows(), {
+  t.hasStrict(await sampleFlows(), {
     in: { peerAddress: peerIp, port, connections: 1, receivedBytes: 0 },
     out: { peerAddress: peerIp, port: peerPort, stalled: 0, sentBytes: 300, receivedBytes: 70 },
   });
@@ -98,9 +98,9 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
   // A minimum TTL of 255 makes the peer drop the pod's packets, which stalls the connection.
   setSocketOptions([{ descriptor: outgoing._handle.fd, options: [{ name: 'IP_MINTTL', value: 255 }] }]);
   podProcess.stdin.write('lost');
-  while ((await flows()).out?.stalled !== 1) await sleep(200);
+  while ((await sampleFlows()).out?.stalled !== 1) await sleep(200);
   t.hasStrict(
-    await flows(),
+    await sampleFlows(),
     { in: { stalled: 0 }, out: { stalled: 1, sentBytes: 0 } },
     'an idle connection does not count as stalled',
   );

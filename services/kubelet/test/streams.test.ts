@@ -5,7 +5,7 @@ import { parseChannelHeader, channels } from '@kubelab/api';
 import { type Message, type StreamMessage, WireError, type WireStream } from '@kubelab/wire';
 import t from 'tap';
 import { logTail } from '../src/log/reader.js';
-import { execArgv } from '../src/runtime/process/exec.js';
+import { toHostArgv } from '../src/runtime/process/exec.js';
 import { streamingHandlers } from '../src/streaming/service.js';
 import {
   eventually,
@@ -59,7 +59,7 @@ class Caller {
   }
 
   /** Disconnects the client abruptly. */
-  go(): void {
+  disconnect(): void {
     this.#abort.abort(new WireError('canceled', 'gone'));
     this.#wake();
   }
@@ -114,16 +114,16 @@ t.test('exec runs in the container, with its environment', async (t) => {
   const volumeMounts = [{ name: 'data', mountPath: '/data' }];
   const kubelet = await startWithPod(t, 'box', 'sleep 60', overrides, { env, volumeMounts, workingDir: '/data' });
 
-  const failing = openStream(
+  const failingExec = openStream(
     kubelet,
     'kubelet.exec',
     execRequest('box', ['sh', '-c', 'echo $COLOUR $POD_IP; echo bad >&2; exit 7']),
   );
-  await failing.served;
-  t.strictSame(failing.caller.sent[0]?.head, { code: 101 });
-  t.match(failing.caller.receivedText(channels.stdout), /^green 127\.64\.77\.\d+\n$/);
-  t.equal(failing.caller.receivedText(channels.stderr), 'bad\n');
-  t.match(JSON.parse(failing.caller.receivedText(channels.error)), {
+  await failingExec.served;
+  t.strictSame(failingExec.caller.sent[0]?.head, { code: 101 });
+  t.match(failingExec.caller.receivedText(channels.stdout), /^green 127\.64\.77\.\d+\n$/);
+  t.equal(failingExec.caller.receivedText(channels.stderr), 'bad\n');
+  t.match(JSON.parse(failingExec.caller.receivedText(channels.error)), {
     reason: 'NonZeroExitCode',
     details: { causes: [{ reason: 'ExitCode', message: '7' }] },
   });
@@ -181,10 +181,10 @@ t.test('exec commands are stopped when their container stops or their client dis
     return reference;
   };
   const command = ['sh', '-c', 'echo $$; exec sleep 60'];
-  const disconnected = openStream(kubelet, 'kubelet.exec', execRequest('ends', command));
-  const disconnectedProcess = await pidOf(disconnected.caller);
-  disconnected.caller.go();
-  await disconnected.served;
+  const disconnectedExec = openStream(kubelet, 'kubelet.exec', execRequest('ends', command));
+  const disconnectedProcess = await pidOf(disconnectedExec.caller);
+  disconnectedExec.caller.disconnect();
+  await disconnectedExec.served;
   for (let n = 0; n < 100 && (await world.processes.isAlive(disconnectedProcess)); n += 1)
     await world.timers.sleep(20);
   t.notOk(
@@ -273,13 +273,13 @@ t.test('attach to a container with a terminal uses the terminal', async (t) => {
   );
   const options = { uid: 'uid-term', container: 'main', stdin: true, stdout: true, tty: true };
   const firstAttach = openStream(kubelet, 'kubelet.attach', options);
-  firstAttach.caller.go();
+  firstAttach.caller.disconnect();
   await firstAttach.served;
   const { caller, served } = openStream(kubelet, 'kubelet.attach', options);
   caller.sendText(channels.resize, '{"Width":101,"Height":41}');
   caller.sendText(channels.stdin, 'x\n');
   await eventually('the terminal is resized', () => caller.receivedText(channels.stdout).includes('41 101'));
-  caller.go();
+  caller.disconnect();
   await served;
   const [container] = await kubelet.runtime.ListContainers();
   t.equal(container?.state, 'CONTAINER_RUNNING', 'the container keeps running after a detach');
@@ -323,14 +323,14 @@ t.test('a forwarded port is a connection to the pod', async (t) => {
 
 t.test('tar commands get host paths, but store container paths in the archive', (t) => {
   const mounts = [{ containerPath: '/data', hostPath: '/node/v.1/x' }];
-  t.strictSame(execArgv(['tar', 'cf', '-', '/data/a'], mounts), [
+  t.strictSame(toHostArgv(['tar', 'cf', '-', '/data/a'], mounts), [
     'tar',
     'cf',
     '-',
     '/node/v.1/x/a',
     '--transform=flags=r;s|^/\\?node/v\\.1/x|data|',
   ]);
-  t.strictSame(execArgv(['tar', 'xf', '-', '-C', '/data'], mounts), ['tar', 'xf', '-', '-C', '/node/v.1/x']);
-  t.strictSame(execArgv(['echo', 'c', '/other'], mounts), ['echo', 'c', '/other']);
+  t.strictSame(toHostArgv(['tar', 'xf', '-', '-C', '/data'], mounts), ['tar', 'xf', '-', '-C', '/node/v.1/x']);
+  t.strictSame(toHostArgv(['echo', 'c', '/other'], mounts), ['echo', 'c', '/other']);
   t.end();
 });

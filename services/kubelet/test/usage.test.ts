@@ -7,7 +7,7 @@ import { readMachine } from '../src/machine/machine.adapter.js';
 import type { ContainerStatus } from '../src/runtime/cri.js';
 import { readCgroupDetails } from '../src/runtime/namespace/cgroups/cgroup-details.js';
 import { StatsCollector } from '../src/stats/collector.js';
-import { family } from '../src/stats/exposition.js';
+import { formatMetricFamily } from '../src/stats/exposition.js';
 import { type Counters, ratesOf, workloadOf } from '../src/stats/usage-rates.js';
 import { UsageSampler } from '../src/stats/usage-sampler.js';
 import { eventually, freshDirectory, log, main, PodApi, shellPod, startKubelet, world } from './cluster.js';
@@ -192,5 +192,5 @@ t.test('cgroup and network counters are parsed with the right units', async (t) 
 });
 
 t.test('Prometheus label values escape only quotes, backslashes and newlines', async (t) => {
-  t.equal(family('m', 'gauge', '', [{ labels: { a: '"\\\n\t' }, value: 1 }])[2], 'm{a="\\"\\\\\\n\t"} 1');
+  t.equal(formatMetricFamily('m', 'gauge', '', [{ labels: { a: '"\\\n\t' }, value: 1 }])[2], 'm{a="\\"\\\\\\n\t"} 1');
 });

@@ -93,7 +93,7 @@ export function virtualKubelet(
   runtime.GetContainerEvents(({ namespace, name }) => queue.add(`${namespace}/${name}`));
   runtime.now = () => simulation.nowMs;
   const pods = new Informer<Pod>(client, podKind, { world, log });
-  pods.handle({ changed: (pod) => queue.add(keyOf(pod)), deleted: (pod) => queue.add(keyOf(pod)) });
+  pods.addHandlers({ changed: (pod) => queue.add(keyOf(pod)), deleted: (pod) => queue.add(keyOf(pod)) });
   const events = new EventRecorder({ world, log, client, component: 'kubelet' });
   const backoff = new Backoff(10_000);
   const services = { list: () => [] };

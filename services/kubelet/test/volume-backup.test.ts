@@ -26,7 +26,7 @@ async function backUpVolume(root: string, afterChunk?: (pieces: number) => unkno
       pieces.push(part);
       await afterChunk?.(pieces.length);
     } else if (part.isGap) gaps.push(part.text);
-  return { entries: Buffer.concat(pieces), gaps };
+  return { archive: Buffer.concat(pieces), gaps };
 }
 
 /** Lists each file with the metadata that a backup must preserve. */
@@ -36,31 +36,31 @@ function listing(folder: string): string[] {
 }
 
 function writeSampleTree(folder: string): void {
-  const deep = `${folder}/${'d'.repeat(120)}/${'e'.repeat(120)}`;
-  fs.mkdirSync(deep, { recursive: true });
-  fs.writeFileSync(`${deep}/large`, Buffer.concat([Buffer.alloc(600_001, 7), Buffer.alloc(600_000)]));
-  fs.linkSync(`${deep}/large`, `${folder}/second name`);
+  const deepDirectory = `${folder}/${'d'.repeat(120)}/${'e'.repeat(120)}`;
+  fs.mkdirSync(deepDirectory, { recursive: true });
+  fs.writeFileSync(`${deepDirectory}/large`, Buffer.concat([Buffer.alloc(600_001, 7), Buffer.alloc(600_000)]));
+  fs.linkSync(`${deepDirectory}/large`, `${folder}/second name`);
   fs.writeFileSync(Buffer.from(`${folder}/no-utf8-\xff`, 'latin1'), '', { mode: 0o640 });
   fs.symlinkSync(`/etc/${'x'.repeat(150)}`, `${folder}/link`);
   fs.linkSync(`${folder}/link`, `${folder}/same link`);
   fs.lutimesSync(`${folder}/link`, new Date('1960-01-01'), new Date('1960-01-01'));
-  fs.utimesSync(`${deep}/large`, 1_000_000, 1_000_000);
-  if (process.getuid?.() === 0) fs.chownSync(`${deep}/large`, 3_000_000, 999);
-  fs.chmodSync(`${deep}/large`, 0o4750);
+  fs.utimesSync(`${deepDirectory}/large`, 1_000_000, 1_000_000);
+  if (process.getuid?.() === 0) fs.chownSync(`${deepDirectory}/large`, 3_000_000, 999);
+  fs.chmodSync(`${deepDirectory}/large`, 0o4750);
   fs.chmodSync(folder, 0o2770);
 }
 
 t.test('a volume comes back with its modes, owners, times and links, also by tar', async (t) => {
   const root = t.testdir({ a: { volumes: { v: {} } }, b: { volumes: { v: { later: 'x' } } }, c: {} });
   writeSampleTree(`${root}/a/${volume}`);
-  const { entries, gaps } = await backUpVolume(`${root}/a`);
+  const { archive, gaps } = await backUpVolume(`${root}/a`);
   t.strictSame(gaps, []);
   const target = foldersIn(`${root}/b`);
-  t.equal(await target.stage(volume, Readable.from([entries])), 0);
+  t.equal(await target.stage(volume, Readable.from([archive])), 0);
   t.strictSame(fs.readdirSync(`${root}/b/${volume}`), ['later'], 'staging changes nothing');
   await target.install(volume);
   t.strictSame(fs.readdirSync(`${root}/b/volumes`), ['v']);
-  execFileSync('tar', ['-xpf', '-', '--numeric-owner', '-C', `${root}/c`], { input: entries });
+  execFileSync('tar', ['-xpf', '-', '--numeric-owner', '-C', `${root}/c`], { input: archive });
   const readCopy = (copy: string) => fs.readFileSync(`${root}/${copy}/${volume}/second name`);
   for (const copy of ['b', 'c']) {
     t.strictSame(listing(`${root}/${copy}/${volume}`), listing(`${root}/a/${volume}`));
@@ -68,7 +68,7 @@ t.test('a volume comes back with its modes, owners, times and links, also by tar
   }
   await t.rejects(target.install(volume), { code: 'ENOENT' }, 'nothing is staged');
   t.ok(fs.existsSync(`${root}/b/${volume}/second name`));
-  t.strictSame(await backUpVolume(`${root}/unused`), { entries: Buffer.of(), gaps: [] });
+  t.strictSame(await backUpVolume(`${root}/unused`), { archive: Buffer.of(), gaps: [] });
   t.match((await backUpVolume(`${root}/unused`, undefined, root)).gaps, [/outside the cluster's directories/]);
   execFileSync('rm', ['-rf', `${root}/a`, `${root}/b`, `${root}/c`]);
 });
@@ -80,9 +80,9 @@ function writeRandomTree(top: string, seed: number): void {
   fs.mkdirSync(top, { recursive: true });
   for (let count = 0; count < 12; count += 1) {
     const path = `${folders[randomInt(folders.length)]}/${count}${['a', ' ', '€', '\n', '='][randomInt(5)]?.repeat(randomInt(70))}`;
-    const [kind, earlier] = [randomInt(6), files.at(-1)];
+    const [kind, previousFile] = [randomInt(6), files.at(-1)];
     if (kind === 0) folders.push(fs.mkdirSync(path, { recursive: true }) ?? top);
-    else if (kind === 1 && earlier !== undefined) fs.linkSync(earlier, path);
+    else if (kind === 1 && previousFile !== undefined) fs.linkSync(previousFile, path);
     else if (kind === 2) fs.symlinkSync('x'.repeat(1 + randomInt(200)), path);
     else {
       const size = [0, 512, randomInt(5_000), 4 * 2 ** 20, randomInt(8_000_000)][randomInt(5)] ?? 0;
@@ -108,19 +108,19 @@ t.test(
     const root = `${t.testdir()}/trees`;
     for (let seed = 1; seed <= Number(process.env.KUBELAB_BACKUP_SEEDS ?? 3); seed += 1) {
       writeRandomTree(`${root}/a/${volume}`, seed);
-      const { entries, gaps } = await backUpVolume(`${root}/a`);
+      const { archive, gaps } = await backUpVolume(`${root}/a`);
       t.strictSame(
-        [gaps, entries.length < 4 * 2 ** 20],
+        [gaps, archive.length < 4 * 2 ** 20],
         [[], true],
         `seed ${seed} is backed up completely, without storing holes`,
       );
-      const splitOffset = (seed * 100_003) % entries.length;
+      const splitOffset = (seed * 100_003) % archive.length;
       await foldersIn(`${root}/b`).stage(
         volume,
-        Readable.from([entries.subarray(0, splitOffset), entries.subarray(splitOffset)]),
+        Readable.from([archive.subarray(0, splitOffset), archive.subarray(splitOffset)]),
       );
       await foldersIn(`${root}/b`).install(volume);
-      execFileSync('tar', ['-xpf', '-', '-C', root], { input: entries });
+      execFileSync('tar', ['-xpf', '-', '-C', root], { input: archive });
       for (const copy of [`${root}/b/${volume}`, `${root}/${volume}`]) {
         t.strictSame(listing(copy), listing(`${root}/a/${volume}`));
         execFileSync('diff', ['-r', '--no-dereference', copy, `${root}/a/${volume}`]);
@@ -141,47 +141,47 @@ t.test('files that change during a backup are reported, and the rest can be rest
     [2, () => fs.rmSync(file), /v\/d" gained or lost files/],
     [1, () => fs.renameSync(file, `${root}/moved`), /v\/d" gained or lost files/],
   ];
-  for (const [changeAfterChunk, change, gap] of cases) {
+  for (const [changeAfterChunk, change, expectedWarning] of cases) {
     fs.mkdirSync(`${top}/d`, { recursive: true });
     fs.writeFileSync(file, Buffer.alloc(2_000_000, 1));
     // Sleep before the change, because file timestamps can be as coarse as 10 ms.
-    const { entries, gaps } = await backUpVolume(root, (pieces) => pieces === changeAfterChunk && sleep(25).then(change));
-    t.match(gaps, [gap]);
-    await foldersIn(root).stage(volume, Readable.from([entries]));
-    await t.rejects(foldersIn(root).stage(volume, Readable.from([entries.subarray(0, 700)])));
+    const { archive, gaps } = await backUpVolume(root, (pieces) => pieces === changeAfterChunk && sleep(25).then(change));
+    t.match(gaps, [expectedWarning]);
+    await foldersIn(root).stage(volume, Readable.from([archive]));
+    await t.rejects(foldersIn(root).stage(volume, Readable.from([archive.subarray(0, 700)])));
     t.strictSame(fs.readdirSync(`${root}/volumes`), ['v'], 'a failure leaves nothing staged');
   }
 });
 
 t.test('no entry leaves its volume', async (t) => {
   const root = t.testdir({ outside: { file: 'x' } });
-  const entry = (path: string, type: Header['type'], target = '') =>
+  const makeTarEntry = (path: string, type: Header['type'], target = '') =>
     tarHeader({ path, type, target, mode: 0o777, uid: 0, gid: 0, mtimeSeconds: 0 });
-  const top = entry(volume, 'directory');
-  const escapingLink = entry(`${volume}/out`, 'symlink', `${root}/outside`);
+  const top = makeTarEntry(volume, 'directory');
+  const escapingLink = makeTarEntry(`${volume}/out`, 'symlink', `${root}/outside`);
   const cases: [Buffer[], RegExp][] = [
-    [[top, entry(`${volume}/../../outside/new`, 'file')], /points outside/],
-    [[top, entry(`${root}/outside/new`, 'file')], /is not in a folder of/],
-    [[entry(volume, 'symlink', `${root}/outside`)], /is not in a folder of/],
-    [[top, escapingLink, entry(`${volume}/out/new`, 'file')], /is not in a folder of/],
-    [[top, entry(`${volume}/hard`, 'link', `${root}/outside/file`)], /outside of its volume/],
+    [[top, makeTarEntry(`${volume}/../../outside/new`, 'file')], /points outside/],
+    [[top, makeTarEntry(`${root}/outside/new`, 'file')], /is not in a folder of/],
+    [[makeTarEntry(volume, 'symlink', `${root}/outside`)], /is not in a folder of/],
+    [[top, escapingLink, makeTarEntry(`${volume}/out/new`, 'file')], /is not in a folder of/],
+    [[top, makeTarEntry(`${volume}/hard`, 'link', `${root}/outside/file`)], /outside of its volume/],
     [
-      [top, escapingLink, entry(`${volume}/hard`, 'link', `${volume}/out/file`)],
+      [top, escapingLink, makeTarEntry(`${volume}/hard`, 'link', `${volume}/out/file`)],
       /something other than a file/,
     ],
   ];
   const listingBefore = listing(`${root}/outside`);
   for (const [entries, reason] of cases)
     await t.rejects(foldersIn(root).stage(volume, Readable.from(entries)), reason);
-  const toFile = entry(`${volume}/f`, 'symlink', `${root}/outside/new`);
+  const toFile = makeTarEntry(`${volume}/f`, 'symlink', `${root}/outside/new`);
   const twice = [
     top,
     escapingLink,
     toFile,
-    entry(`${volume}/f`, 'file'),
-    entry(`${volume}/out`, 'directory'),
+    makeTarEntry(`${volume}/f`, 'file'),
+    makeTarEntry(`${volume}/out`, 'directory'),
   ];
-  await foldersIn(root).stage(volume, Readable.from([...twice, entry(`${volume}/out/new`, 'file')]));
+  await foldersIn(root).stage(volume, Readable.from([...twice, makeTarEntry(`${volume}/out/new`, 'file')]));
   t.ok(fs.lstatSync(`${root}/volumes/.staged-v/f`).isFile(), 'a later entry replaces a link');
   await t.rejects(foldersIn(root).stage('volumes/..', Readable.from([top])), /names no volume/);
   t.strictSame(listing(`${root}/outside`), listingBefore);

@@ -46,10 +46,10 @@ export async function awaitPermits(waits: readonly PermitWait[], sleep: Sleep): 
     () => unschedulable('Permit', `timed out waiting for permit after ${timeoutMs} ms`),
     () => undefined,
   );
-  const decided = Promise.all(waits.map(({ wait }) => wait)).then((statuses) =>
+  const firstRejection = Promise.all(waits.map(({ wait }) => wait)).then((statuses) =>
     statuses.find((rejection) => rejection !== undefined),
   );
-  const status = await Promise.race([decided, timeout]);
+  const status = await Promise.race([firstRejection, timeout]);
   stopTimer.abort();
   return status;
 }

@@ -26,7 +26,7 @@ export class BindingSlots {
   }
 
   /** Releases a slot, which goes to the longest-waiting caller. */
-  give(): void {
+  release(): void {
     const next = this.#waiters.shift();
     if (next === undefined) this.#freeSlots += 1;
     else next();
@@ -34,7 +34,7 @@ export class BindingSlots {
 
   /** Releases the caller's slot while `wait` runs, and reacquires a slot afterwards. */
   async without<T>(wait: () => Promise<T>): Promise<T> {
-    this.give();
+    this.release();
     try {
       return await wait();
     } finally {

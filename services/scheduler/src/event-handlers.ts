@@ -35,30 +35,30 @@ export interface EventTargets {
 export function addEventHandlers(targets: EventTargets): void {
   const { informers, cache, queue } = targets;
   const podHandler = new PodEvents(targets);
-  informers.pods.handle({
+  informers.pods.addHandlers({
     changed: (pod, before, trace) => {
       if ((pod.spec?.nodeName ?? '') === '') targets.traces?.note(keyOf(pod), trace);
       podHandler.onChanged(pod, before);
     },
     deleted: (pod) => {
       targets.traces?.forget(keyOf(pod));
-      podHandler.deleted(pod);
+      podHandler.onDeleted(pod);
     },
   });
-  informers.nodes.handle({
+  informers.nodes.addHandlers({
     changed: (node, before) => {
       cache.putNode(node);
       // Heartbeats change only conditions, which do not affect waiting pods.
       const events: ClusterEvent[] =
         before === undefined ? [{ kind: 'Node/Add', node: { after: node } }] : nodeEvents(before, node);
-      for (const event of events) queue()?.event(event);
+      for (const event of events) queue()?.handleEvent(event);
     },
     deleted: (node) => {
       cache.removeNode(node.metadata.name);
-      queue()?.event({ kind: 'Node/Delete', node: { before: node } });
+      queue()?.handleEvent({ kind: 'Node/Delete', node: { before: node } });
     },
   });
-  const otherInformers: readonly (readonly [OtherEventKind, Pick<Informer<KubeObject>, 'handle'>])[] = [
+  const otherInformers: readonly (readonly [OtherEventKind, Pick<Informer<KubeObject>, 'addHandlers'>])[] = [
     ['PersistentVolume/Change', informers.volumes],
     ['PersistentVolumeClaim/Change', informers.claims],
     ['StorageClass/Change', informers.storageClasses],
@@ -70,12 +70,12 @@ export function addEventHandlers(targets: EventTargets): void {
     ['ResourceClaim/Change', informers.resourceClaims],
   ];
   for (const [kind, informer] of otherInformers)
-    informer.handle({ changed: (object, before) => queue()?.event({ kind, object, before }) });
+    informer.addHandlers({ changed: (object, before) => queue()?.handleEvent({ kind, object, before }) });
   const onTaintRuleChange = (object: KubeObject) =>
-    queue()?.event({ kind: 'DeviceTaintRule/Change', object });
-  informers.deviceTaintRules.handle({ changed: onTaintRuleChange, deleted: onTaintRuleChange });
-  informers.volumeAttachments.handle({
-    deleted: (object) => queue()?.event({ kind: 'VolumeAttachment/Delete', object }),
+    queue()?.handleEvent({ kind: 'DeviceTaintRule/Change', object });
+  informers.deviceTaintRules.addHandlers({ changed: onTaintRuleChange, deleted: onTaintRuleChange });
+  informers.volumeAttachments.addHandlers({
+    deleted: (object) => queue()?.handleEvent({ kind: 'VolumeAttachment/Delete', object }),
   });
 }
 
@@ -90,7 +90,7 @@ class PodEvents {
     const { cache, nominator, statuses, isMine, queue } = this.#targets;
     const key = keyOf(pod);
     if (isFinished(pod)) {
-      if (before !== undefined && !isFinished(before)) this.deleted(pod);
+      if (before !== undefined && !isFinished(before)) this.onDeleted(pod);
       return;
     }
     const nodeName = pod.spec?.nodeName ?? '';
@@ -105,13 +105,13 @@ class PodEvents {
         wasBound && cachedNodeName !== undefined
           ? assignedPodEvents(before, pod)
           : [{ kind: 'AssignedPod/Add', pod: { after: pod } }];
-      for (const event of events) queue()?.event(event);
+      for (const event of events) queue()?.handleEvent(event);
       return;
     }
     if (isMine(pod)) this.#pendingPodChanged(pod, before);
   }
 
-  deleted(pod: Pod): void {
+  onDeleted(pod: Pod): void {
     const { cache, nominator, statuses, queue } = this.#targets;
     const key = keyOf(pod);
     cache.removePod(key);
@@ -120,7 +120,7 @@ class PodEvents {
     statuses.drop(key);
     // A deleted pod also releases the node that it was nominated to.
     if ((pod.spec?.nodeName ?? '') !== '' || (pod.status?.nominatedNodeName ?? '') !== '')
-      queue()?.event({ kind: 'AssignedPod/Delete', pod: { before: pod } });
+      queue()?.handleEvent({ kind: 'AssignedPod/Delete', pod: { before: pod } });
   }
 
   #pendingPodChanged(pod: Pod, before: Pod | undefined): void {

@@ -63,7 +63,7 @@ export class EventWriter {
   #timer: Timer | undefined;
   #lastNanos = 0n;
   #isWriting = false;
-  #dropped = 0;
+  #droppedCount = 0;
 
   constructor(dependencies: WriterDependencies) {
     this.#dependencies = dependencies;
@@ -131,7 +131,7 @@ export class EventWriter {
     // Without a timer, the writer is not running.
     if (this.#timer === undefined) return;
     if (this.#pendingWrites.size < pendingMax) this.#pendingWrites.add(occurrences);
-    else this.#dropped += 1;
+    else this.#droppedCount += 1;
     if (!this.#isWriting) void this.#writePending();
   }
 
@@ -150,8 +150,8 @@ export class EventWriter {
     this.#isWriting = true;
     while (this.#pendingWrites.size > 0) await Promise.all([...this.#pendingWrites].slice(0, writesMax).map(tryWrite));
     this.#isWriting = false;
-    if (this.#dropped > 0) log.warn({ dropped: this.#dropped }, 'too many events at once; some were dropped');
-    this.#dropped = 0;
+    if (this.#droppedCount > 0) log.warn({ dropped: this.#droppedCount }, 'too many events at once; some were dropped');
+    this.#droppedCount = 0;
   }
 
   async #write({ event, trace, count, lastMs }: EventSeries): Promise<void> {

@@ -33,13 +33,13 @@ export async function startProgram(
   const server = await serveWire(context, { address: config.listen, tls, services });
   const { address } = watchableProcess(context, { name, address: server.address, tls });
   const options = { world, telemetry, transport, tls, name, address, program };
-  const hosted = await hostProgram({ ...options, lease: leaseName, kubernetesFlags: {} });
-  isActive = () => hosted.role() === 'active';
+  const hostedProgram = await hostProgram({ ...options, lease: leaseName, kubernetesFlags: {} });
+  isActive = () => hostedProgram.role() === 'active';
   return {
-    ...hosted,
+    ...hostedProgram,
     address: server.address,
     stop: async () => {
-      await hosted.stop();
+      await hostedProgram.stop();
       await server.close();
       await transport.close();
     },

@@ -26,7 +26,7 @@ import {
   DecisionLog,
   type DecisionRecord,
   describeDecision,
-  describeGate,
+  describeGatedPod,
 } from './record/decision-record.js';
 import { decisionAnnotation, journalDecision, parseDecisionAnnotation } from './record/retained-decision.js';
 import { SchedulerMetrics } from './scheduler-metrics.js';
@@ -38,7 +38,7 @@ const concurrentBindingsMax = 64;
  * How long the scheduling loop runs before it yields to the event loop, so that watch events are processed.
  */
 const timeSliceMs = 5;
-const expireEveryMs = 5_000;
+const expiryIntervalMs = 5_000;
 
 export interface SchedulerDependencies {
   readonly world: World;
@@ -60,7 +60,7 @@ export interface SchedulerDependencies {
 export class Scheduler {
   readonly #dependencies: SchedulerDependencies;
   readonly #informers: Informers;
-  readonly #events: EventWriter;
+  readonly #eventWriter: EventWriter;
   readonly #statuses: StatusWriter;
   readonly #profiles: ReadonlyMap<string, Profile>;
   readonly #cache = new SchedulerCache();
@@ -81,7 +81,7 @@ export class Scheduler {
     this.#dependencies = dependencies;
     this.#traces = new PodTraces(dependencies.tracer);
     this.#informers = new Informers(client, { world, log });
-    this.#events = new EventWriter({ world, log, client, instance: dependencies.name ?? 'scheduler-0' });
+    this.#eventWriter = new EventWriter({ world, log, client, instance: dependencies.name ?? 'scheduler-0' });
     this.#statuses = new StatusWriter({ world, log, client });
     const sizes = () => ({
       queue: this.#queue?.sizes,
@@ -95,7 +95,7 @@ export class Scheduler {
       nominations: this.#nominator,
       actions: new ApiActions({
         client,
-        events: this.#events,
+        events: this.#eventWriter,
         world,
         traceOf: (pod) => this.#traces.get(pod),
       }),
@@ -129,12 +129,12 @@ export class Scheduler {
 
   start(): void {
     this.#informers.start();
-    this.#events.start();
+    this.#eventWriter.start();
   }
 
   stop(): void {
     this.#informers.stop();
-    this.#events.stop();
+    this.#eventWriter.stop();
   }
 
   /**
@@ -199,11 +199,11 @@ export class Scheduler {
       profileOf: (info) => this.#queueProfile(info),
       backoffInitialMs: configuration.backoffInitialMs,
       backoffMaxMs: configuration.backoffMaxMs,
-      gated: (info, status) => this.#recordGated(info, status),
+      onGated: (info, status) => this.#recordGated(info, status),
     });
     this.#queue = queue;
     queue.start();
-    const expiry = this.#expireAssumed(queue);
+    const expiryTimer = this.#startExpiryTimer(queue);
     signal.addEventListener('abort', () => queue.close(), { once: true });
     for (const pod of this.#informers.pods.list()) {
       const info = createPodInfo(pod);
@@ -214,7 +214,7 @@ export class Scheduler {
       queue.add(info);
     }
     await this.#runSchedulingLoop(queue);
-    expiry.cancel();
+    expiryTimer.cancel();
     this.#queue = undefined;
     this.#cache.clearAssumed();
   }
@@ -222,7 +222,7 @@ export class Scheduler {
   /** Records that preEnqueue rejected a pod. */
   #recordGated(info: PodInfo, status: Status): void {
     const head = this.#decisionMetadata({ info, attempts: 0 }, this.#dependencies.world.clock.monotonicMs());
-    this.#decisionLog.add(describeGate(head, status));
+    this.#decisionLog.add(describeGatedPod(head, status));
   }
 
   #queueProfile(info: PodInfo) {
@@ -234,14 +234,14 @@ export class Scheduler {
       : { preEnqueue: profile.plugins.preEnqueue, hints };
   }
 
-  #expireAssumed(queue: SchedulingQueue): Timer {
+  #startExpiryTimer(queue: SchedulingQueue): Timer {
     const { world, log } = this.#dependencies;
     return world.timers.setInterval(() => {
       for (const { key, pod } of this.#cache.expire(world.clock.monotonicMs())) {
         log.warn({ pod: key }, 'a bound pod did not appear; its resources on the node count as free again');
-        queue.event({ kind: 'AssignedPod/Delete', pod: { before: pod } });
+        queue.handleEvent({ kind: 'AssignedPod/Delete', pod: { before: pod } });
       }
-    }, expireEveryMs);
+    }, expiryIntervalMs);
   }
 
   /** Takes pods from the queue and schedules them, one after the other. */
@@ -253,8 +253,8 @@ export class Scheduler {
       if (queued === undefined) return;
       if (!this.#slots.tryTake()) await this.#slots.take();
       const binding = this.#scheduleOne(queue, queued);
-      if (binding === undefined) this.#slots.give();
-      else void binding.finally(() => this.#slots.give());
+      if (binding === undefined) this.#slots.release();
+      else void binding.finally(() => this.#slots.release());
       if (clock.monotonicMs() - sliceStartMs < timeSliceMs) continue;
       await new Promise<void>((resolve) => {
         timers.setImmediate(resolve);
@@ -340,7 +340,7 @@ export class Scheduler {
     const sleep = (delayMs: number, signal: AbortSignal) => world.timers.sleep(delayMs, signal);
     const permitRejection =
       waits.length === 0 ? undefined : await this.#slots.without(() => awaitPermits(waits, sleep));
-    await this.#statuses.finish(info.key);
+    await this.#statuses.dropAndWait(info.key);
     const shouldNominate =
       hasFeature(world, 'NominatedNodeNameForExpectation') &&
       profile.plugins.preBind.some((plugin) => plugin.needsPreBind?.(info));
@@ -362,7 +362,7 @@ export class Scheduler {
     if (journal?.isKept) journalDecision(journal, info.uid, binding.record);
     const note = `Successfully assigned ${info.key} to ${nodeName}`;
     const trace = span?.traceparent;
-    this.#events.record(info.pod, { reason: 'Scheduled', note, trace });
+    this.#eventWriter.record(info.pod, { reason: 'Scheduled', note, trace });
     const text = `chooses ${nodeName} for pod ${info.key}, and binds it`;
     tracer?.recordStep({
       kind: 'pod.bound',
@@ -386,7 +386,7 @@ export class Scheduler {
     this.#cache.forget(info);
     const { pod } = info;
     if (pod.spec !== undefined)
-      queue.event({
+      queue.handleEvent({
         kind: 'AssignedPod/Delete',
         pod: { before: { ...pod, spec: { ...pod.spec, nodeName } } },
       });
@@ -434,7 +434,7 @@ export class Scheduler {
     const info = pod === queued.info.pod ? queued.info : createPodInfo(pod);
     if (mark.nominatedNode !== undefined) this.#nominator.set(info, mark.nominatedNode);
     queue.unschedulable(queued, info, plugins);
-    this.#events.record(pod, { reason: 'FailedScheduling', note: truncateMessage(mark.message) });
+    this.#eventWriter.record(pod, { reason: 'FailedScheduling', note: truncateMessage(mark.message) });
     this.#statuses.mark(pod, mark);
     if (queued.attempts > 1) return;
     const text = `finds no node for pod ${key}: ${mark.message}`;

@@ -54,7 +54,7 @@ export class StatusWriter {
    * Discards the pod's pending change and waits for any write in flight. Called before binding, because a
    * late write would set PodScheduled back to False.
    */
-  async finish(key: string): Promise<void> {
+  async dropAndWait(key: string): Promise<void> {
     this.drop(key);
     await this.#inFlight.get(key);
   }

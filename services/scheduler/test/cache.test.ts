@@ -193,7 +193,7 @@ t.test(
     for (const name of ['x', 'y']) cache.putPod(info(name, { on: 'a', ...antiAffinity }), 'a');
     snapshot.update(cache);
     const antiAffinityDomains = () =>
-      [...snapshot.terms.held.requiredAnti.values()].map(({ domains }) => [...domains]);
+      [...snapshot.terms.byKind.requiredAnti.values()].map(({ domains }) => [...domains]);
     t.strictSame(antiAffinityDomains(), [[['a', 2]]]);
     cache.putNode(node('a', { labels: { [zone]: 'b' } }));
     snapshot.update(cache);

@@ -50,14 +50,14 @@ const pvcChanged = (name: string): ClusterEvent => ({
 });
 
 const webLabels = { labels: { app: 'web' } };
-const east = { labels: { [zone]: 'east' } };
+const inEastZone = { labels: { [zone]: 'east' } };
 const cordonedNode = { unschedulable: true };
 const taint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
 const port = (hostPort: number) => ({
   containers: [makeContainer({}, { ports: [{ containerPort: 1, hostPort }] })],
 });
 const allResources = { cpu: '1', memory: '1Gi', 'ephemeral-storage': '1Gi', 'a.io/gpu': '1', 'a.io/nic': '1' };
-const disks = (...names: string[]) => ({
+const withDisks = (...names: string[]) => ({
   volumes: names.map((name) => ({ name, gcePersistentDisk: { pdName: name } })),
 });
 const withPvcs = (...names: string[]) => ({
@@ -79,9 +79,9 @@ const cases: [
   [
     'NodeAffinity',
     'a node that begins to match',
-    { nodeSelector: east.labels },
-    [nodeAdded(east), nodeLabelsChanged({}, east)],
-    [nodeAdded({}), nodeLabelsChanged(east, east), nodeLabelsChanged(east, {})],
+    { nodeSelector: inEastZone.labels },
+    [nodeAdded(inEastZone), nodeLabelsChanged({}, inEastZone)],
+    [nodeAdded({}), nodeLabelsChanged(inEastZone, inEastZone), nodeLabelsChanged(inEastZone, {})],
   ],
   [
     'NodeUnschedulable',
@@ -116,7 +116,7 @@ const cases: [
     'InterPodAffinity',
     'a pod to be near',
     near(termFor('web')),
-    [podAdded(webLabels), podLabelsChanged({}, webLabels), nodeLabelsChanged({}, east)],
+    [podAdded(webLabels), podLabelsChanged({}, webLabels), nodeLabelsChanged({}, inEastZone)],
     [podAdded({}), podLabelsChanged(webLabels, webLabels), nodeLabelsChanged({}, webLabels)],
   ],
   [
@@ -130,7 +130,7 @@ const cases: [
     'InterPodAffinity',
     'the end of a pod that avoids it',
     webLabels,
-    [podDeleted(withAntiAffinity(termFor('web'))), nodeLabelsChanged({}, east)],
+    [podDeleted(withAntiAffinity(termFor('web'))), nodeLabelsChanged({}, inEastZone)],
     [
       podDeleted(withAntiAffinity(termFor('db'))),
       podLabelsChanged(withAntiAffinity(termFor('web')), withAntiAffinity(termFor('web'))),
@@ -143,32 +143,32 @@ const cases: [
     [
       podAdded(webLabels),
       podDeleted(webLabels),
-      nodeAdded(east),
-      nodeEvent('Node/Delete', east),
-      nodeLabelsChanged({}, east),
-      taintsChanged(east, east),
+      nodeAdded(inEastZone),
+      nodeEvent('Node/Delete', inEastZone),
+      nodeLabelsChanged({}, inEastZone),
+      taintsChanged(inEastZone, inEastZone),
     ],
     [
       podAdded({}),
       podAdded({ namespace: 'other', ...webLabels }),
       podLabelsChanged(webLabels, webLabels),
       nodeAdded({}),
-      nodeLabelsChanged(east, east),
+      nodeLabelsChanged(inEastZone, inEastZone),
     ],
   ],
   [
     'PodTopologySpread',
     'a change of the nodes that it selects',
     { nodeSelector: webLabels.labels, ...withZoneSpread() },
-    [nodeLabelsChanged(east, { labels: { ...east.labels, ...webLabels.labels } })],
+    [nodeLabelsChanged(inEastZone, { labels: { ...inEastZone.labels, ...webLabels.labels } })],
     [nodeAdded(webLabels)],
   ],
   [
     'VolumeRestrictions',
     'one of its disks',
-    disks('x', 'y'),
-    [podDeleted(disks('y', 'z'))],
-    [podDeleted(disks('z')), podDeleted(withPvcs('x'))],
+    withDisks('x', 'y'),
+    [podDeleted(withDisks('y', 'z'))],
+    [podDeleted(withDisks('z')), podDeleted(withPvcs('x'))],
   ],
   [
     'VolumeRestrictions',
@@ -186,9 +186,9 @@ const cases: [
   ],
 ];
 
-for (const [plugin, waitsFor, shape, helpful, useless] of cases)
+for (const [plugin, waitsFor, shape, requeueingEvents, useless] of cases)
   t.test(`${plugin}: a pod waits for ${waitsFor}`, async (t) => {
     const table = new HintTable(createCluster({ nodes: [] }).profile);
-    const helps = (event: ClusterEvent) => table.helps(plugin, createPodInfo(makePod('p', shape)), event);
-    t.strictSame([...helpful, ...useless].filter(helps), helpful);
+    const requeues = (event: ClusterEvent) => table.shouldRequeue(plugin, createPodInfo(makePod('p', shape)), event);
+    t.strictSame([...requeueingEvents, ...useless].filter(requeues), requeueingEvents);
   });

@@ -17,13 +17,13 @@ t.test('a pod with a RestartAllContainers rule needs a node that declares the fe
   });
   const upgraded = node('b');
   Object.assign(upgraded.status ?? {}, declaredFeaturesOf({ kubernetesVersion: newestVersion }));
-  t.match(outcome(createCluster({ nodes }).decide(incomingPod)), "2 node(s) didn't match Pod's required features");
-  t.equal(outcome(createCluster({ nodes: [node('a'), upgraded] }).decide(incomingPod)), 'b');
+  t.match(outcome(createCluster({ nodes }).schedule(incomingPod)), "2 node(s) didn't match Pod's required features");
+  t.equal(outcome(createCluster({ nodes: [node('a'), upgraded] }).schedule(incomingPod)), 'b');
   t.has(nodeEvents(node('b'), upgraded), [{ kind: 'Node/UpdateDeclaredFeatures' }]);
 });
 
 t.test('a tainted device is allocated only to a request that tolerates the taint', async (t) => {
-  const decide = (effect: string, device: string, tolerations?: DeviceToleration[]) => {
+  const scheduleWithTaintRule = (effect: string, device: string, tolerations?: DeviceToleration[]) => {
     const requests = [{ name: 'gpu', exactly: { deviceClassName: 'gpu', tolerations } }];
     const devices = [{ name: 'broken', taints: [{ key: 'broken', effect: 'NoExecute' }] }, { name: 'good' }];
     const pool = { name: 'b', generation: 1, resourceSliceCount: 1 };
@@ -38,15 +38,15 @@ t.test('a tainted device is allocated only to a request that tolerates the taint
       ]),
     };
     return outcome(
-      createCluster({ nodes, listers }).decide(
+      createCluster({ nodes, listers }).schedule(
         makePod('p', { resourceClaims: [{ name: 'c', resourceClaimName: 'gpu' }] }),
       ),
     );
   };
-  t.match(decide('NoSchedule', 'good'), 'cannot allocate all claims');
-  t.equal(decide('NoSchedule', 'good', [{ key: 'hot', operator: 'Exists' }]), 'b');
-  t.equal(decide('NoSchedule', 'other'), 'b');
-  t.equal(decide('None', 'good'), 'b');
+  t.match(scheduleWithTaintRule('NoSchedule', 'good'), 'cannot allocate all claims');
+  t.equal(scheduleWithTaintRule('NoSchedule', 'good', [{ key: 'hot', operator: 'Exists' }]), 'b');
+  t.equal(scheduleWithTaintRule('NoSchedule', 'other'), 'b');
+  t.equal(scheduleWithTaintRule('None', 'good'), 'b');
 });
 
 t.test('the node with the most storage is preferred, from 1.37 on', async (t) => {
@@ -55,8 +55,8 @@ t.test('the node with the most storage is preferred, from 1.37 on', async (t) =>
     volume('large', { capacity: { storage: '9Gi' }, ...onHost('b') }),
   ]);
   const listers = { claims: listerOf([makePvc('data')]), volumes, storageClasses };
-  t.equal(outcome(createCluster({ nodes, listers }).decide(podWithPvc)), 'a');
-  t.equal(outcome(createCluster({ nodes, listers, kubernetesVersion: newestVersion }).decide(podWithPvc)), 'b');
+  t.equal(outcome(createCluster({ nodes, listers }).schedule(podWithPvc)), 'a');
+  t.equal(outcome(createCluster({ nodes, listers, kubernetesVersion: newestVersion }).schedule(podWithPvc)), 'b');
 });
 
 t.test('preventPodSchedulingIfMissing filters out nodes without the CSI driver', async (t) => {
@@ -67,7 +67,7 @@ t.test('preventPodSchedulingIfMissing filters out nodes without the CSI driver',
     csiDrivers: listerOf([{ ...baseObject(name), spec: { preventPodSchedulingIfMissing: true } }]),
     csiNodes: listerOf([{ ...baseObject('b'), spec: { drivers: [{ name, nodeID: 'b' }] } }]),
   };
-  t.equal(outcome(createCluster({ nodes, listers }).decide(podWithPvc)), 'b');
+  t.equal(outcome(createCluster({ nodes, listers }).schedule(podWithPvc)), 'b');
 });
 
 t.test(

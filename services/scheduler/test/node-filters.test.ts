@@ -50,7 +50,7 @@ const affinityMismatchMessage = noNodesMessage(1, "1 node(s) didn't match Pod's 
 const portConflict = noNodesMessage(1, "1 node(s) didn't have free ports for the requested pod ports");
 const untoleratedTaint = noNodesMessage(1, '1 node(s) had untolerated taint(s)');
 const ssd = node('a', { labels: { disk: 'ssd', size: '5' } });
-const gpu = (amount: string) => ({ containers: [makeContainer({ 'example.com/gpu': amount })] });
+const withGpus = (amount: string) => ({ containers: [makeContainer({ 'example.com/gpu': amount })] });
 const fitConfig = (args: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
@@ -105,33 +105,33 @@ const resources: readonly FilterCase[] = [
   },
   {
     title: 'an extended resource that no node has',
-    incomingPod: makePod('p', gpu('1')),
+    incomingPod: makePod('p', withGpus('1')),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient example.com/gpu'),
   },
   {
     title: 'an extended resource',
-    incomingPod: makePod('p', gpu('2')),
+    incomingPod: makePod('p', withGpus('2')),
     nodes: [node('a', { extraResources: { 'example.com/gpu': '1' } }), node('b', { extraResources: { 'example.com/gpu': '2' } })],
     want: 'b',
   },
   {
     title: 'an extended resource that is taken',
-    incomingPod: makePod('p', gpu('1')),
+    incomingPod: makePod('p', withGpus('1')),
     nodes: [node('a', { extraResources: { 'example.com/gpu': '1' } })],
-    there: [makePod('x', { on: 'a', ...gpu('1') })],
+    there: [makePod('x', { on: 'a', ...withGpus('1') })],
     want: noNodesMessage(1, '1 Insufficient example.com/gpu'),
   },
   {
     title: 'an ignored extended resource',
-    incomingPod: makePod('p', gpu('1')),
+    incomingPod: makePod('p', withGpus('1')),
     nodes: [node('a')],
     want: 'a',
     config: fitConfig('{ ignoredResources: [example.com/gpu] }'),
   },
   {
     title: 'an ignored group of resources',
-    incomingPod: makePod('p', gpu('1')),
+    incomingPod: makePod('p', withGpus('1')),
     nodes: [node('a')],
     want: 'a',
     config: fitConfig('{ ignoredResourceGroups: [example.com] }'),
@@ -495,6 +495,6 @@ for (const { title, incomingPod, nodes, there, want, config } of [...resources, 
       ...(there === undefined ? {} : { pods: there }),
       ...(config === undefined ? {} : { config }),
     };
-    t.equal(outcome(createCluster(shape).decide(incomingPod)), want);
+    t.equal(outcome(createCluster(shape).schedule(incomingPod)), want);
   });
 }

@@ -21,8 +21,8 @@ const withAffinity = (...required: PodAffinityTerm[]) => ({
 const withAntiAffinity = (...required: PodAffinityTerm[]) => ({
   affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } },
 });
-const host = { topologyKey: 'kubernetes.io/hostname' };
-const db = (on: string, overrides: Parameters<typeof makePod>[1] = {}) =>
+const perHost = { topologyKey: 'kubernetes.io/hostname' };
+const dbPodOn = (on: string, overrides: Parameters<typeof makePod>[1] = {}) =>
   makePod('db', { on, labels: { app: 'db' }, ...overrides });
 const noNodesMessage = (reason: string, count = 3) => `0/3 nodes are available: ${count} ${reason}.`;
 const affinityMismatch = noNodesMessage("node(s) didn't match pod affinity rules");
@@ -42,7 +42,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
   {
     title: 'affinity: into the zone of the pod',
     incomingPod: makePod('p', withAffinity(term('db'))),
-    pods: [db('b1')],
+    pods: [dbPodOn('b1')],
     want: 'b1',
   },
   { title: 'affinity: no pod matches', incomingPod: makePod('p', withAffinity(term('db'))), want: affinityMismatch },
@@ -54,39 +54,39 @@ const filterCases: readonly (Partial<ClusterOptions> & {
   {
     title: 'affinity: the second of a group follows the first',
     incomingPod: makePod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
-    pods: [db('b1')],
+    pods: [dbPodOn('b1')],
     want: 'b1',
   },
   {
     title: 'affinity: another namespace does not count',
     incomingPod: makePod('p', withAffinity(term('db'))),
-    pods: [db('b1', { namespace: 'prod' })],
+    pods: [dbPodOn('b1', { namespace: 'prod' })],
     want: affinityMismatch,
   },
   {
     title: 'affinity: a named namespace counts',
     incomingPod: makePod('p', withAffinity(term('db', { namespaces: ['prod'] }))),
-    pods: [db('b1', { namespace: 'prod' })],
+    pods: [dbPodOn('b1', { namespace: 'prod' })],
     want: 'b1',
   },
   {
     title: 'affinity: namespaces by their labels',
     incomingPod: makePod('p', withAffinity(term('db', { namespaceSelector: { matchLabels: { tier: 'prod' } } }))),
-    pods: [db('b1', { namespace: 'prod' }), db('a1', { namespace: 'dev' })],
+    pods: [dbPodOn('b1', { namespace: 'prod' }), dbPodOn('a1', { namespace: 'dev' })],
     listers: { namespaces },
     want: 'b1',
   },
   {
     title: 'affinity: an empty namespaceSelector means all',
     incomingPod: makePod('p', withAffinity(term('db', { namespaceSelector: {} }))),
-    pods: [db('b1', { namespace: 'dev' })],
+    pods: [dbPodOn('b1', { namespace: 'dev' })],
     listers: { namespaces },
     want: 'b1',
   },
   {
     title: 'affinity: a node without the label',
     incomingPod: makePod('p', withAffinity(term('db', { topologyKey: 'rack' }))),
-    pods: [db('b1')],
+    pods: [dbPodOn('b1')],
     want: affinityMismatch,
   },
   {
@@ -95,7 +95,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
       'p',
       withAffinity(term('db'), { ...term('x'), labelSelector: { matchLabels: { tier: 'back' } } }),
     ),
-    pods: [db('b1'), makePod('y', { on: 'a1', labels: { app: 'db', tier: 'back' } })],
+    pods: [dbPodOn('b1'), makePod('y', { on: 'a1', labels: { app: 'db', tier: 'back' } })],
     want: 'a2',
   },
   {
@@ -105,7 +105,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
       ...withAffinity(term('db', { matchLabelKeys: ['version'] })),
     }),
     pods: [
-      db('a1', { labels: { app: 'db', version: '1' } }),
+      dbPodOn('a1', { labels: { app: 'db', version: '1' } }),
       makePod('new', { on: 'b1', labels: { app: 'db', version: '2' } }),
     ],
     want: 'b1',
@@ -117,7 +117,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
       ...withAffinity(term('db', { mismatchLabelKeys: ['tenant'] })),
     }),
     pods: [
-      db('a1', { labels: { app: 'db', tenant: 'x' } }),
+      dbPodOn('a1', { labels: { app: 'db', tenant: 'x' } }),
       makePod('new', { on: 'b1', labels: { app: 'db', tenant: 'y' } }),
     ],
     want: 'b1',
@@ -125,68 +125,68 @@ const filterCases: readonly (Partial<ClusterOptions> & {
   {
     title: 'anti-affinity: out of the zone',
     incomingPod: makePod('p', withAntiAffinity(term('db'))),
-    pods: [db('a1')],
+    pods: [dbPodOn('a1')],
     want: 'b1',
   },
   {
     title: 'anti-affinity: by host',
-    incomingPod: makePod('p', withAntiAffinity(term('db', host))),
-    pods: [db('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
+    incomingPod: makePod('p', withAntiAffinity(term('db', perHost))),
+    pods: [dbPodOn('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
     want: 'a2',
   },
   {
     title: 'anti-affinity: nowhere left',
     incomingPod: makePod('p', withAntiAffinity(term('db'))),
-    pods: [db('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
+    pods: [dbPodOn('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
     want: noNodesMessage("node(s) didn't match pod anti-affinity rules"),
   },
   {
     title: 'anti-affinity: a node without the label is fine',
     incomingPod: makePod('p', withAntiAffinity(term('db', { topologyKey: 'rack' }))),
-    pods: [db('a1')],
+    pods: [dbPodOn('a1')],
     want: 'b1',
   },
   {
     title: 'anti-affinity: each term applies separately',
-    incomingPod: makePod('p', withAntiAffinity(term('db', host), term('x', host))),
-    pods: [db('a1'), makePod('y', { on: 'a2', labels: { app: 'x' } })],
+    incomingPod: makePod('p', withAntiAffinity(term('db', perHost), term('x', perHost))),
+    pods: [dbPodOn('a1'), makePod('y', { on: 'a2', labels: { app: 'x' } })],
     want: 'b1',
   },
   {
     title: 'symmetry: the anti-affinity of an existing pod applies',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
-    pods: [db('a1', withAntiAffinity(term('web')))],
+    pods: [dbPodOn('a1', withAntiAffinity(term('web')))],
     want: 'b1',
   },
   {
     title: 'symmetry: everywhere',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
-    pods: [db('a1', withAntiAffinity(term('web'))), makePod('y', { on: 'b1', ...withAntiAffinity(term('web')) })],
+    pods: [dbPodOn('a1', withAntiAffinity(term('web'))), makePod('y', { on: 'b1', ...withAntiAffinity(term('web')) })],
     want: noNodesMessage("node(s) didn't satisfy existing pods anti-affinity rules"),
   },
   {
     title: "symmetry: an existing pod's term covers only its own namespace",
     incomingPod: makePod('p', { labels: { app: 'web' }, namespace: 'prod' }),
-    pods: [db('a1', withAntiAffinity(term('web')))],
+    pods: [dbPodOn('a1', withAntiAffinity(term('web')))],
     want: 'b1',
   },
   {
     title: 'symmetry: by the labels of the namespace',
     incomingPod: makePod('p', { labels: { app: 'web' }, namespace: 'prod' }),
-    pods: [db('a1', withAntiAffinity(term('web', { namespaceSelector: { matchLabels: { tier: 'prod' } } })))],
+    pods: [dbPodOn('a1', withAntiAffinity(term('web', { namespaceSelector: { matchLabels: { tier: 'prod' } } })))],
     listers: { namespaces },
     want: 'b1',
   },
   {
     title: 'reasons of different nodes',
     incomingPod: makePod('p', { labels: { app: 'web' }, ...withAffinity(term('db')) }),
-    pods: [db('a1', withAntiAffinity(term('web')))],
+    pods: [dbPodOn('a1', withAntiAffinity(term('web')))],
     want: "0/3 nodes are available: 1 node(s) didn't match pod affinity rules, 2 node(s) didn't satisfy existing pods anti-affinity rules.",
   },
 ];
 
 for (const { title, incomingPod, want, ...shape } of filterCases) {
-  t.test(title, async (t) => t.equal(outcome(createCluster({ nodes, ...shape }).decide(incomingPod)), want));
+  t.test(title, async (t) => t.equal(outcome(createCluster({ nodes, ...shape }).schedule(incomingPod)), want));
 }
 
 const weighted = (weight: number, app: string) => [{ weight, podAffinityTerm: term(app) }];
@@ -209,14 +209,14 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   {
     title: 'preferred: the zone with the pod',
     incomingPod: makePod('p', preferredAffinity(5, 'db')),
-    pods: [db('a1')],
+    pods: [dbPodOn('a1')],
     want: { a1: 100, a2: 100, b1: 0 },
   },
   {
     title: 'preferred: more pods weigh more',
     incomingPod: makePod('p', preferredAffinity(5, 'db')),
     pods: [
-      db('a1'),
+      dbPodOn('a1'),
       makePod('x', { on: 'a2', labels: { app: 'db' } }),
       makePod('y', { on: 'b1', labels: { app: 'db' } }),
     ],
@@ -225,39 +225,39 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   {
     title: 'preferred anti: away from the pod',
     incomingPod: makePod('p', preferredAntiAffinity(5, 'db')),
-    pods: [db('a1')],
+    pods: [dbPodOn('a1')],
     want: { a1: 0, a2: 0, b1: 100 },
   },
   { title: 'no pod matches', incomingPod: makePod('p', preferredAffinity(5, 'db')), want: undefined },
   {
     title: 'symmetry: preferred affinity of an existing pod',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
-    pods: [db('b1', preferredAffinity(3, 'web'))],
+    pods: [dbPodOn('b1', preferredAffinity(3, 'web'))],
     want: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'symmetry: preferred anti-affinity of an existing pod',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
-    pods: [db('b1', preferredAntiAffinity(3, 'web'))],
+    pods: [dbPodOn('b1', preferredAntiAffinity(3, 'web'))],
     want: { a1: 100, a2: 100, b1: 0 },
   },
   {
     title: 'symmetry: required affinity of an existing pod has weight 1',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
-    pods: [db('b1', withAffinity(term('web')))],
+    pods: [dbPodOn('b1', withAffinity(term('web')))],
     want: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'hardPodAffinityWeight 0',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
-    pods: [db('b1', withAffinity(term('web')))],
+    pods: [dbPodOn('b1', withAffinity(term('web')))],
     want: undefined,
     config: configWithArgs('{ hardPodAffinityWeight: 0 }'),
   },
   {
     title: 'ignorePreferredTermsOfExistingPods',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
-    pods: [db('b1', preferredAffinity(3, 'web'))],
+    pods: [dbPodOn('b1', preferredAffinity(3, 'web'))],
     want: undefined,
     config: configWithArgs('{ ignorePreferredTermsOfExistingPods: true }'),
   },
@@ -265,6 +265,6 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
 
 for (const { title, incomingPod, want, ...shape } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
-    t.strictSame(scoresOf(createCluster({ nodes, ...shape }).decide(incomingPod), 'InterPodAffinity'), want),
+    t.strictSame(scoresOf(createCluster({ nodes, ...shape }).schedule(incomingPod), 'InterPodAffinity'), want),
   );
 }

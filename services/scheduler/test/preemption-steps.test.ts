@@ -20,8 +20,8 @@ import {
 import { boundPvc, nodes, podWithPvcs, user, volume } from './volume-objects.js';
 
 const webLabels = { labels: { app: 'web' } };
-const fillsNode = withRequests('4');
-const highPriorityPod = (shape: PodOptions = fillsNode) => makePod('high', { priority: 100, ...shape });
+const wholeNodeRequests = withRequests('4');
+const highPriorityPod = (shape: PodOptions = wholeNodeRequests) => makePod('high', { priority: 100, ...shape });
 const onlyASchedulable = [
   node('a', { labels: { [zone]: 'a' } }),
   node('b', { labels: { [zone]: 'b' }, unschedulable: true }),
@@ -29,8 +29,8 @@ const onlyASchedulable = [
 
 /** Schedules a pod, and returns the sorted names of the pods that it preempts, joined by commas. */
 async function victimsOf(shape: ClusterOptions, preemptor: Pod): Promise<string> {
-  const { decide, preempted } = createCluster(shape);
-  decide(preemptor);
+  const { schedule, preempted } = createCluster(shape);
+  schedule(preemptor);
   await settled();
   return preempted
     .map((text) => text.split(' ')[0])
@@ -44,11 +44,11 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
     ['anti-affinity', webLabels, withAntiAffinity(termFor('web')), 'x'],
     ["the victim's anti-affinity", withAntiAffinity(termFor('web'), termFor('db')), webLabels, 'x'],
     ['spreading', webLabels, withZoneSpread(), 'x'],
-    ['affinity to the victim', { ...webLabels, ...fillsNode }, { ...fillsNode, ...near(termFor('web')) }, ''],
+    ['affinity to the victim', { ...webLabels, ...wholeNodeRequests }, { ...wholeNodeRequests, ...near(termFor('web')) }, ''],
     [
       'affinity to its own group',
-      { ...webLabels, ...fillsNode },
-      { ...webLabels, ...fillsNode, ...near(termFor('web')) },
+      { ...webLabels, ...wholeNodeRequests },
+      { ...webLabels, ...wholeNodeRequests, ...near(termFor('web')) },
       'x',
     ],
   ];
@@ -77,7 +77,7 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
 
 t.test('the search stops with enough candidates, if one of them violates no disruption budget', async (t) => {
   const nodeNames = [...'abcd'];
-  const pods = nodeNames.map((on, index) => makePod(on, { on, priority: 9 - index, labels: { on }, ...fillsNode }));
+  const pods = nodeNames.map((on, index) => makePod(on, { on, priority: 9 - index, labels: { on }, ...wholeNodeRequests }));
   const budgetFor = (matchLabels: Record<string, string>, namespace = 'default') => [
     {
       apiVersion: 'policy/v1',
@@ -112,13 +112,13 @@ t.test('a nominated pod preempts again unless a victim is terminating on its usa
     [{}, { status: 'False' }, 'y'],
     [{}, { reason: 'EvictionByEvictionAPI' }, 'y'],
   ];
-  for (const [shape, difference, victims] of cases) {
+  for (const [shape, conditionOverrides, victims] of cases) {
     const conditions = [
-      { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler', ...difference },
+      { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler', ...conditionOverrides },
     ];
     const pods = [
       { ...makePod('x', { on: 'a', deleting: true, ...shape }), status: { conditions } },
-      makePod('y', { on: 'a', ...fillsNode }),
+      makePod('y', { on: 'a', ...wholeNodeRequests }),
     ];
     t.equal(
       await victimsOf(
@@ -131,14 +131,14 @@ t.test('a nominated pod preempts again unless a victim is terminating on its usa
 });
 
 t.test('preemption gates the preemptor during deletions and clears lower-priority nominations', async (t) => {
-  for (const [isDue, deletionFails, expected] of [
+  for (const [isDue, deletionFails, expectedCalls] of [
     [false, false, []],
     [true, false, ['activate']],
     [true, true, ['retry']],
   ] as const) {
-    const { decide, handle, nominator, profile } = createCluster({
+    const { schedule, handle, nominator, profile } = createCluster({
       nodes: onlyASchedulable,
-      pods: [makePod('x', { on: 'a', ...fillsNode })],
+      pods: [makePod('x', { on: 'a', ...wholeNodeRequests })],
     });
     const calls: string[] = [];
     for (const name of ['activate', 'retry'] as const) handle[name] = () => calls.push(name);
@@ -147,10 +147,10 @@ t.test('preemption gates the preemptor during deletions and clears lower-priorit
     for (const priority of [99, 100]) nominator.set(createPodInfo(makePod(`p${priority}`, { priority })), 'a');
     const isHeld = () =>
       profile.plugins.preEnqueue.some((plugin) => plugin.preEnqueue?.(createPodInfo(highPriorityPod())));
-    decide(highPriorityPod());
+    schedule(highPriorityPod());
     if (isDue) t.ok(isHeld());
     await settled();
-    t.strictSame([calls, isHeld()], [['default/p99', ...expected], false]);
+    t.strictSame([calls, isHeld()], [['default/p99', ...expectedCalls], false]);
   }
 });
 

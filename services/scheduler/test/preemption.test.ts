@@ -257,7 +257,7 @@ for (const {
 } of cases) {
   t.test(title, async (t) => {
     const testCluster = createCluster(shape);
-    const decision = testCluster.decide(preemptor);
+    const decision = testCluster.schedule(preemptor);
     t.equal(decision.kind, 'unfit');
     if (decision.kind !== 'unfit') return;
     t.equal(decision.nominatedNode === '' ? undefined : decision.nominatedNode, expectedNode);
@@ -277,8 +277,8 @@ t.test('while its victims terminate, a pod preempts no others', async (t) => {
   };
   const wanted = highPriorityPod();
   wanted.status = { nominatedNodeName: 'a' };
-  const { decide, preempted } = createCluster({ nodes: [nodeA, nodeB], pods: [terminating, lowPriorityPod('y', 'b')] });
-  const decision = decide(wanted);
+  const { schedule, preempted } = createCluster({ nodes: [nodeA, nodeB], pods: [terminating, lowPriorityPod('y', 'b')] });
+  const decision = schedule(wanted);
   t.match(decision, {
     message: /preemption: not eligible due to a terminating pod on the nominated node\.$/,
   });
@@ -291,18 +291,18 @@ t.test('resources for a nominated pod are not given to pods with a lower priorit
     pods: [lowPriorityPod('y', 'b', { priority: 100, ...withRequests('3') })],
   });
   testCluster.nominator.set(createPodInfo(highPriorityPod()), 'a');
-  t.match(testCluster.decide(makePod('less', { priority: 1, ...withRequests('2') })), { kind: 'unfit' });
-  t.match(testCluster.decide(makePod('more', { priority: 200, ...withRequests('2') })), { kind: 'fits' });
+  t.match(testCluster.schedule(makePod('less', { priority: 1, ...withRequests('2') })), { kind: 'unfit' });
+  t.match(testCluster.schedule(makePod('more', { priority: 200, ...withRequests('2') })), { kind: 'fits' });
   t.match(
-    testCluster.decide(highPriorityPod()),
+    testCluster.schedule(highPriorityPod()),
     { kind: 'fits', node: { name: 'a' } },
     'the nominated pod fits',
   );
 });
 
 t.test('a what-if request does not preempt pods', async (t) => {
-  const { decide, preempted } = createCluster({ nodes: [nodeA], pods: [lowPriorityPod('x', 'a')] });
-  t.match(decide(highPriorityPod(), { dryRun: true }), { kind: 'unfit', nominatedNode: undefined });
+  const { schedule, preempted } = createCluster({ nodes: [nodeA], pods: [lowPriorityPod('x', 'a')] });
+  t.match(schedule(highPriorityPod(), { dryRun: true }), { kind: 'unfit', nominatedNode: undefined });
   t.strictSame(preempted, []);
 });
 
@@ -318,12 +318,12 @@ t.test('simulating preemption leaves the topology spread counts unchanged', asyn
       },
     ],
   };
-  const { decide } = createCluster({
+  const { schedule } = createCluster({
     nodes: [nodeA, node('b', { unschedulable: true })],
     pods: [makePod('x', { on: 'a', labels: { app: 's' } })],
   });
-  decide(makePod('high', { priority: 1, ...spread }));
-  t.match(decide(makePod('low', { priority: 0, ...spread })), {
+  schedule(makePod('high', { priority: 1, ...spread }));
+  t.match(schedule(makePod('low', { priority: 0, ...spread })), {
     kind: 'unfit',
     message: /topology spread constraints/,
   });

@@ -14,7 +14,7 @@ function setUp(extraPlugins: readonly Plugin[] = []) {
   const simulation = createSimulation({ seed: 1 });
   const { profile } = createCluster({ nodes: [] });
   const preEnqueue = [...profile.plugins.preEnqueue, ...extraPlugins];
-  const gated: string[] = [];
+  const gatedKeys: string[] = [];
   const [sort] = profile.plugins.queueSort;
   const queue = new SchedulingQueue({
     world: simulation.world('scheduler'),
@@ -22,7 +22,7 @@ function setUp(extraPlugins: readonly Plugin[] = []) {
     profileOf: () => ({ preEnqueue, hints: new HintTable(profile) }),
     backoffInitialMs: 1_000,
     backoffMaxMs: 10_000,
-    gated: ({ key }) => gated.push(key),
+    onGated: ({ key }) => gatedKeys.push(key),
   });
   queue.start();
   const addPod = (pending: Pod) => queue.add(createPodInfo(pending));
@@ -37,7 +37,7 @@ function setUp(extraPlugins: readonly Plugin[] = []) {
     return queued;
   };
   const advanceTo = (untilMs: number) => simulation.run({ untilMs });
-  return { queue, addPod, refuse, advanceTo, gated };
+  return { queue, addPod, refuse, advanceTo, gatedKeys };
 }
 
 const podDeleted: ClusterEvent = { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a' }) } };
@@ -76,12 +76,12 @@ t.test('after an event, a pod waits for the rest of its backoff, if there is any
   const { queue, addPod, refuse: rejectNext, advanceTo: advanceTo } = setUp();
   addPod(makePod('p'));
   rejectNext('NodeResourcesFit');
-  queue.event(podDeleted);
+  queue.handleEvent(podDeleted);
   t.strictSame(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
   await advanceTo(1_000);
   rejectNext('NodeResourcesFit');
   await advanceTo(5_000);
-  queue.event(podDeleted);
+  queue.handleEvent(podDeleted);
   t.strictSame(queue.sizes, { active: 1, backoff: 0, unschedulable: 0, gated: 0 });
 });
 
@@ -91,7 +91,7 @@ t.test('a backoff ends early if no pod is active, except after an error', async 
   rejectNext();
   addPod(makePod('refused', { priority: 10 }));
   rejectNext('NodeResourcesFit');
-  queue.event(podDeleted);
+  queue.handleEvent(podDeleted);
   addPod(makePod('new'));
   t.strictSame(
     [1, 2, 3].map(() => queue.tryTake()?.info.pod.metadata.name),
@@ -114,7 +114,7 @@ t.test('events that arrive while a pod is being scheduled are not missed', async
   addPod(makePod('p'));
   const queued = queue.tryTake();
   if (queued === undefined) throw new Error('nothing to take');
-  queue.event(podDeleted);
+  queue.handleEvent(podDeleted);
   queue.unschedulable(queued, queued.info, new Set(['NodeResourcesFit']));
   t.strictSame(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
 });
@@ -145,12 +145,12 @@ t.test('finishing the attempt for a deleted pod does not affect a later pod of t
 });
 
 t.test('a pod is scheduled after its last gate was removed', async (t) => {
-  const { queue, addPod, gated } = setUp();
+  const { queue, addPod, gatedKeys } = setUp();
   const before = makePod('p', { schedulingGates: [{ name: 'g' }] });
   addPod(before);
-  t.strictSame(gated, ['default/p']);
+  t.strictSame(gatedKeys, ['default/p']);
   t.equal(queue.tryTake(), undefined);
-  queue.event(podDeleted);
+  queue.handleEvent(podDeleted);
   t.equal(queue.tryTake(), undefined);
   const after = makePod('p');
   queue.update(createPodInfo(after), [{ kind: 'TargetPod/GatesEliminated', pod: { before, after } }]);
@@ -214,155 +214,155 @@ const spreadWeb = {
 const webPod = (namespace = 'default') => makePod('w', { on: 'a', labels: { app: 'web' }, namespace });
 const taint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
 
-const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; title: string; helps: boolean }[] =
+const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; title: string; requeues: boolean }[] =
   [
     {
       plugin: 'NodeResourcesFit',
       pendingPod: makePod('p', withRequests('2')),
       event: podDeleted,
       title: 'a pod goes',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'NodeResourcesFit',
       pendingPod: makePod('p', withRequests('2')),
       event: nodeAdded('b'),
       title: 'a large node comes',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'NodeResourcesFit',
       pendingPod: makePod('p', withRequests('5')),
       event: nodeAdded('b'),
       title: 'a small node comes',
-      helps: false,
+      requeues: false,
     },
     {
       plugin: 'NodeResourcesFit',
       pendingPod: makePod('p', withRequests('2')),
       event: nodeUpdated('Node/UpdateAllocatable', { cpu: '1' }, { cpu: '3' }),
       title: 'a node grows',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'NodeResourcesFit',
       pendingPod: makePod('p', withRequests('2')),
       event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: '' } }),
       title: 'a label changes',
-      helps: false,
+      requeues: false,
     },
     {
       plugin: 'TaintToleration',
       pendingPod: makePod('p'),
       event: nodeUpdated('Node/UpdateTaint', taint, {}),
       title: 'the taint goes',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'TaintToleration',
       pendingPod: makePod('p'),
       event: nodeUpdated('Node/UpdateTaint', {}, taint),
       title: 'a taint comes',
-      helps: false,
+      requeues: false,
     },
-    { plugin: 'TaintToleration', pendingPod: makePod('p'), event: podDeleted, title: 'a pod goes', helps: false },
+    { plugin: 'TaintToleration', pendingPod: makePod('p'), event: podDeleted, title: 'a pod goes', requeues: false },
     {
       plugin: 'NodeUnschedulable',
       pendingPod: makePod('p'),
       event: nodeUpdated('Node/UpdateTaint', { unschedulable: true }, {}),
       title: 'uncordon',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'NodeUnschedulable',
       pendingPod: makePod('p'),
       event: nodeAdded('b', { unschedulable: true }),
       title: 'a cordoned node comes',
-      helps: false,
+      requeues: false,
     },
     {
       plugin: 'NodeAffinity',
       pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
       event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'y' } }),
       title: 'the label comes',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'NodeAffinity',
       pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
       event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'z' } }),
       title: 'another label comes',
-      helps: false,
+      requeues: false,
     },
     {
       plugin: 'NodeAffinity',
       pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
       event: nodeAdded('b'),
       title: 'a node without the label',
-      helps: false,
+      requeues: false,
     },
     {
       plugin: 'InterPodAffinity',
       pendingPod: makePod('p', nearWeb),
       event: { kind: 'AssignedPod/Add', pod: { after: webPod() } },
       title: 'a pod that matches the affinity is added',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'InterPodAffinity',
       pendingPod: makePod('p', nearWeb),
       event: { kind: 'AssignedPod/Add', pod: { after: webPod('other') } },
       title: 'a pod of another namespace is added',
-      helps: false,
+      requeues: false,
     },
     {
       plugin: 'InterPodAffinity',
       pendingPod: makePod('p', webAntiAffinity),
       event: { kind: 'AssignedPod/Delete', pod: { before: webPod() } },
       title: 'a pod that matches the anti-affinity is deleted',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'InterPodAffinity',
       pendingPod: makePod('p', webAntiAffinity),
       event: podDeleted,
       title: 'an unrelated pod is deleted',
-      helps: false,
+      requeues: false,
     },
     {
       plugin: 'InterPodAffinity',
       pendingPod: webPod(),
       event: { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a', ...webAntiAffinity }) } },
       title: 'a pod with anti-affinity to the waiting pod is deleted',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'PodTopologySpread',
       pendingPod: makePod('p', spreadWeb),
       event: { kind: 'AssignedPod/Add', pod: { after: webPod() } },
       title: 'a pod it counts comes',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'PodTopologySpread',
       pendingPod: makePod('p', spreadWeb),
       event: podDeleted,
       title: 'a pod it does not count goes',
-      helps: false,
+      requeues: false,
     },
     {
       plugin: 'PodTopologySpread',
       pendingPod: makePod('p', spreadWeb),
       event: nodeAdded('b'),
       title: 'a domain comes',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'NodePorts',
       pendingPod: makePod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
       event: podDeleted,
       title: 'a pod without the port goes',
-      helps: false,
+      requeues: false,
     },
     {
       plugin: 'NodePorts',
@@ -377,7 +377,7 @@ const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; ti
         },
       },
       title: 'the pod with the port goes',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'VolumeBinding',
@@ -391,7 +391,7 @@ const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; ti
         },
       },
       title: 'its claim changes',
-      helps: true,
+      requeues: true,
     },
     {
       plugin: 'VolumeBinding',
@@ -405,17 +405,17 @@ const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; ti
         },
       },
       title: 'another claim changes',
-      helps: false,
+      requeues: false,
     },
   ];
 
-for (const { plugin, pendingPod, event, title, helps } of hints) {
-  t.test(`hint of ${plugin}: ${title}: ${helps ? 'try again' : 'wait on'}`, async (t) => {
+for (const { plugin, pendingPod, event, title, requeues } of hintCases) {
+  t.test(`hint of ${plugin}: ${title}: ${requeues ? 'try again' : 'wait on'}`, async (t) => {
     const { queue, addPod, refuse } = setUp();
     addPod(pendingPod);
     refuse(plugin);
-    queue.event(event);
-    t.equal(queue.sizes.backoff, helps ? 1 : 0);
+    queue.handleEvent(event);
+    t.equal(queue.sizes.backoff, requeues ? 1 : 0);
   });
 }
 

@@ -5,7 +5,7 @@ import { createPodInfo } from '../src/framework/pod-info.js';
 import { resourcesFit } from '../src/plugins/resources-fit.js';
 import { createCluster, pluginConfigText, makeContainer, feasibleNodes, node, makePod, scoresOf, withRequests } from './support.js';
 
-const fit = 'NodeResourcesFit';
+const fitPlugin = 'NodeResourcesFit';
 const resources = ['cpu', 'memory', 'ephemeral-storage', 'a.io/gpu'];
 const tenOfEach = { extraResources: Object.fromEntries(resources.map((name) => [name, '10'])) };
 const requesting = (requests: Record<string, string>, on?: string) =>
@@ -46,12 +46,12 @@ for (const name of resources) {
   });
 
   t.test(`${name}: the score counts bound and incoming pods, and skips unrequested resources`, async (t) => {
-    const config = pluginConfigText(fit, {
+    const config = pluginConfigText(fitPlugin, {
       scoringStrategy: { type: 'LeastAllocated', resources: [{ name }, { name: 'a.io/other' }] },
     });
     const nodes = [node('a', tenOfEach), node('b', { extraResources: { 'a.io/other': '1', ...tenOfEach.extraResources } })];
-    const { decide } = createCluster({ config, nodes, pods: [requesting({ [name]: '4' }, 'a')] });
-    t.strictSame(scoresOf(decide(requesting({ [name]: '1' })), fit), { a: 50, b: 90 });
+    const { schedule } = createCluster({ config, nodes, pods: [requesting({ [name]: '4' }, 'a')] });
+    t.strictSame(scoresOf(schedule(requesting({ [name]: '1' })), fitPlugin), { a: 50, b: 90 });
   });
 }
 
@@ -63,7 +63,7 @@ t.test('a pod without requests needs only a free pod slot', async (t) => {
 });
 
 t.test('resources are ignored by name or by group', async (t) => {
-  const config = pluginConfigText(fit, { ignoredResources: ['a.io/x'], ignoredResourceGroups: ['b.io'] });
+  const config = pluginConfigText(fitPlugin, { ignoredResources: ['a.io/x'], ignoredResourceGroups: ['b.io'] });
   const testCluster = createCluster({ config, nodes: [node('a')] });
   t.strictSame(
     ['a.io/x', 'a.io/y', 'b.io/y'].map((name) => feasibleNodes(testCluster, requesting({ [name]: '1' }))),
@@ -83,8 +83,8 @@ t.test('RequestedToCapacityRatio is flat outside its shape, and leaves out score
     resources: weighted,
     requestedToCapacityRatio: { shape },
   };
-  const { decide } = createCluster({
-    config: pluginConfigText(fit, { scoringStrategy }),
+  const { schedule } = createCluster({
+    config: pluginConfigText(fitPlugin, { scoringStrategy }),
     nodes: [node('a', tenOfEach), node('b', tenOfEach)],
   });
   for (const [cpu, memory, score] of [
@@ -93,23 +93,23 @@ t.test('RequestedToCapacityRatio is flat outside its shape, and leaves out score
     ['7', '9', 50],
     ['9', '9', 0],
   ] as const)
-    t.equal(scoresOf(decide(makePod('p', withRequests(cpu, memory))), fit)?.a, score);
+    t.equal(scoresOf(schedule(makePod('p', withRequests(cpu, memory))), fitPlugin)?.a, score);
 });
 
 t.test('default requests count for the fit score, but not for the balance score', async (t) => {
   const small = { cpu: '1', memory: '1000Mi' };
-  const { decide } = createCluster({ nodes: [node('a', small), node('b', small)], pods: [requesting({}, 'a')] });
-  const decision = decide(requesting({ cpu: '500m' }));
-  t.strictSame(scoresOf(decision, fit), { a: 50, b: 65 });
+  const { schedule } = createCluster({ nodes: [node('a', small), node('b', small)], pods: [requesting({}, 'a')] });
+  const decision = schedule(requesting({ cpu: '500m' }));
+  t.strictSame(scoresOf(decision, fitPlugin), { a: 50, b: 65 });
   t.strictSame(scoresOf(decision, 'NodeResourcesBalancedAllocation'), { a: 75, b: 75 });
 });
 
 t.test('the balance score covers the configured resources that the pod can use', async (t) => {
   const plugin = 'NodeResourcesBalancedAllocation';
   const config = pluginConfigText(plugin, { resources: [{ name: 'cpu' }, { name: 'a.io/gpu' }] });
-  const { decide } = createCluster({ config, nodes: [node('a', tenOfEach), node('b', tenOfEach)] });
-  t.equal(scoresOf(decide(requesting({ cpu: '2', 'a.io/gpu': '8' })), plugin)?.a, 70);
-  t.equal(scoresOf(decide(requesting({ cpu: '2' })), plugin)?.a, 100);
+  const { schedule } = createCluster({ config, nodes: [node('a', tenOfEach), node('b', tenOfEach)] });
+  t.equal(scoresOf(schedule(requesting({ cpu: '2', 'a.io/gpu': '8' })), plugin)?.a, 70);
+  t.equal(scoresOf(schedule(requesting({ cpu: '2' })), plugin)?.a, 100);
 });
 
 t.test('images of all containers count, with or without a tag', async (t) => {
@@ -123,7 +123,7 @@ t.test('images of all containers count, with or without a tag', async (t) => {
   });
   // Half of the nodes have 2,024 MiB: (1012 - 23) / (2000 - 23).
   t.strictSame(
-    scoresOf(createCluster({ nodes: [node('a', { images }), node('b')] }).decide(incomingPod), 'ImageLocality'),
+    scoresOf(createCluster({ nodes: [node('a', { images }), node('b')] }).schedule(incomingPod), 'ImageLocality'),
     { a: 50, b: 0 },
   );
 });

@@ -71,7 +71,7 @@ function clusterWithClaims(...claims: ResourceClaim[]) {
 
 t.test('a pod runs where its devices are, and waits for claims that it cannot use', async (t) => {
   const ownedBy = (uid: string, controller = true) => ({ ownerReferences: [{ uid, controller }] });
-  const { decide, plugin } = clusterWithClaims(
+  const { schedule, plugin } = clusterWithClaims(
     makeClaim('own', {}, ownedBy('uid-default-p')),
     makeClaim('foreign', {}, ownedBy('other')),
     makeClaim('loose', {}, ownedBy('uid-default-p', false)),
@@ -81,24 +81,24 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
     makeClaim('anywhere', { allocation: {} }),
   );
   const templated = makePod('p', { resourceClaims: [{ name: 'c', resourceClaimTemplateName: 't' }] });
-  const generated = (resourceClaimName?: string) => ({
+  const podWithGeneratedClaim = (resourceClaimName?: string) => ({
     ...templated,
     status: { resourceClaimStatuses: [{ name: 'c', resourceClaimName }] },
   });
   for (const [incomingPod, expected, isQueued] of [
     [podWithClaims('own', 'own'), /^b$/, true],
     [podWithClaims('near', 'anywhere'), /^b$/, true],
-    [generated('own'), /^b$/, true],
-    [generated(), /^a$/, true],
+    [podWithGeneratedClaim('own'), /^b$/, true],
+    [podWithGeneratedClaim(), /^a$/, true],
     [podWithClaims('own', 'foreign'), /2 cannot allocate all claims/, true],
     [podWithClaims('odd'), /class tpu does not exist/, true],
     [podWithClaims('absent'), /could not find/, false],
     [podWithClaims('going'), /is being deleted/, false],
     [templated, /not created yet/, false],
-    [generated('foreign'), /pod is not owner/, false],
-    [generated('loose'), /pod is not owner/, false],
+    [podWithGeneratedClaim('foreign'), /pod is not owner/, false],
+    [podWithGeneratedClaim('loose'), /pod is not owner/, false],
   ] as const) {
-    t.match(outcome(decide(incomingPod)), expected);
+    t.match(outcome(schedule(incomingPod)), expected);
     t.equal(plugin?.preEnqueue?.(createPodInfo(incomingPod)) === undefined, isQueued);
   }
 });
@@ -107,7 +107,7 @@ t.test('a reserved device is unavailable to other pods until its binding fails',
   const testCluster = clusterWithClaims(makeClaim('x'), makeClaim('y'));
   const { bind, undo } = testCluster.reserve(podWithClaims('x'));
   t.equal(feasibleNodes(testCluster, podWithClaims('y')), '');
-  t.match(outcome(testCluster.decide(podWithClaims('x'))), /in the process of being allocated/);
+  t.match(outcome(testCluster.schedule(podWithClaims('x'))), /in the process of being allocated/);
   testCluster.handle.actions.reserveClaim = () => Promise.reject(statusErrors.badRequest('no'));
   t.match(await bind(), { code: 'error', reasons: ['no'] });
   undo();
@@ -132,23 +132,23 @@ t.test('a claim allocated on an unusable node is deallocated, unless another pod
     [['p'], /deallocation of/, ['free x']],
     [['p', 'q'], /still not schedulable/, []],
   ] as const) {
-    const { decide, writes } = clusterWithClaims(makeClaim('x', allocatedOn('gone', ...users)));
-    t.match(decide(podWithClaims('x')), { message });
+    const { schedule, writes } = clusterWithClaims(makeClaim('x', allocatedOn('gone', ...users)));
+    t.match(schedule(podWithClaims('x')), { message });
     t.strictSame(writes, expected);
   }
 });
 
 t.test('a pod is tried again if its claim changes, or if another claim frees its devices', async (t) => {
   const table = new HintTable(clusterWithClaims(makeClaim('x')).profile);
-  const helps = (object: ResourceClaim, before?: ResourceClaim, incomingPod = podWithClaims('x')) =>
-    table.helps('DynamicResources', createPodInfo(incomingPod), { kind: 'ResourceClaim/Change', object, before });
+  const requeues = (object: ResourceClaim, before?: ResourceClaim, incomingPod = podWithClaims('x')) =>
+    table.shouldRequeue('DynamicResources', createPodInfo(incomingPod), { kind: 'ResourceClaim/Change', object, before });
   const [podClaim, otherClaim, allocatedClaim] = [makeClaim('x'), makeClaim('y'), makeClaim('y', allocatedOn('b'))];
   t.strictSame(
-    [helps(podClaim), helps(makeClaim('x', allocatedOn('b')), podClaim), helps(otherClaim, allocatedClaim)],
+    [requeues(podClaim), requeues(makeClaim('x', allocatedOn('b')), podClaim), requeues(otherClaim, allocatedClaim)],
     [true, true, true],
   );
   t.strictSame(
-    [helps(podClaim, podClaim), helps(otherClaim), helps(allocatedClaim, allocatedClaim), helps(podClaim, undefined, podWithClaims('x', 'z'))],
+    [requeues(podClaim, podClaim), requeues(otherClaim), requeues(allocatedClaim, allocatedClaim), requeues(podClaim, undefined, podWithClaims('x', 'z'))],
     [false, false, false, false],
   );
 });

@@ -10,17 +10,17 @@ import { Scheduler } from '../src/scheduler.js';
 import { node, makePod, withRequests } from './support.js';
 import { makePvc, storageClass } from './volume-objects.js';
 
-const defaults = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
+const defaultConfig = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
 
 /** Starts a complete scheduler with a simulated apiserver, in virtual time. */
-async function setUp(t: Test, config = defaults, api = new MemoryApi(), kubernetesVersion = oldestVersion) {
+async function setUp(t: Test, config = defaultConfig, api = new MemoryApi(), kubernetesVersion = oldestVersion) {
   const simulation = createSimulation({ seed: 7 });
   const world = { ...simulation.world('scheduler-0'), kubernetesVersion };
   const { log, journal } = silentTelemetry(world, 'scheduler', 'scheduler-0');
   const metrics = new Metrics();
   const kept: unknown[] = [];
   const scheduler = new Scheduler({
-    journal: { ...journal, isKept: true, defer: (_lane, line) => kept.push(JSON.parse(line())) },
+    journal: { ...journal, isKept: true, addLazy: (_lane, line) => kept.push(JSON.parse(line())) },
     world,
     log,
     client: new Client(api),
@@ -238,7 +238,7 @@ t.test('pods that arrive together get different devices, also after a failed wri
 });
 
 t.test('profiles: each schedules its own pods with its own plugins', async (t) => {
-  const config = `${defaults}profiles:
+  const config = `${defaultConfig}profiles:
   - {}
   - schedulerName: packer
     pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: { type: MostAllocated } } }]
@@ -393,7 +393,7 @@ t.test('a pod waits for an allocated ResourceClaim, then binds to the node of it
 
 t.test('a pod that waits for its volume is nominated to its node, until the binding fails', async (t) => {
   const api = new MemoryApi();
-  const { advance: advance } = await setUp(t, defaults, api, newestVersion);
+  const { advance: advance } = await setUp(t, defaultConfig, api, newestVersion);
   const nominated = () => (api.get('pods', 'default/db') as Pod).status?.nominatedNodeName;
   api.put('nodes', node('a'));
   api.put('storageclasses', storageClass('late', 'example.com'));

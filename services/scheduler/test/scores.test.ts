@@ -14,7 +14,7 @@ interface Case extends ClusterOptions {
   readonly want: Record<string, number> | undefined;
 }
 
-const fit = 'NodeResourcesFit';
+const fitPlugin = 'NodeResourcesFit';
 const balancePlugin = 'NodeResourcesBalancedAllocation';
 const strategy = (text: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
@@ -37,14 +37,14 @@ const cases: readonly Case[] = [
   // 3 of 4 CPUs and 6 of 8 GiB remain free, so both resources score 75.
   {
     title: 'LeastAllocated: the mean of what is left',
-    plugin: fit,
+    plugin: fitPlugin,
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     want: { a: 75, b: 75 },
   },
   {
     title: 'LeastAllocated: bound pods count',
-    plugin: fit,
+    plugin: fitPlugin,
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
@@ -53,14 +53,14 @@ const cases: readonly Case[] = [
   // 100m of 4000m leaves 97 %, 200 MiB of 8 GiB leaves 97 %.
   {
     title: 'LeastAllocated: a pod that asks for nothing counts as 100m and 200 MiB',
-    plugin: fit,
+    plugin: fitPlugin,
     incomingPod: makePod('p'),
     nodes: twoNodes,
     want: { a: 97, b: 97 },
   },
   {
     title: 'MostAllocated packs',
-    plugin: fit,
+    plugin: fitPlugin,
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
@@ -69,7 +69,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'MostAllocated with weights',
-    plugin: fit,
+    plugin: fitPlugin,
     incomingPod: makePod('p', withRequests('1', '4Gi')),
     nodes: twoNodes,
     want: { a: 31, b: 31 },
@@ -79,7 +79,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'RequestedToCapacityRatio follows its shape',
-    plugin: fit,
+    plugin: fitPlugin,
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
@@ -90,7 +90,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'RequestedToCapacityRatio with a falling shape',
-    plugin: fit,
+    plugin: fitPlugin,
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
@@ -101,7 +101,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'an extended resource counts for pods that ask for it',
-    plugin: fit,
+    plugin: fitPlugin,
     incomingPod: makePod('p', { containers: [makeContainer({ 'example.com/gpu': '1' })] }),
     nodes: [node('a', { extraResources: { 'example.com/gpu': '2' } }), node('b', { extraResources: { 'example.com/gpu': '4' } })],
     want: { a: 50, b: 25 },
@@ -109,7 +109,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'an extended resource does not count for others',
-    plugin: fit,
+    plugin: fitPlugin,
     incomingPod: makePod('p'),
     nodes: [node('a', { extraResources: { 'example.com/gpu': '2' } }), node('b')],
     want: { a: 0, b: 0 },
@@ -200,7 +200,7 @@ const cases: readonly Case[] = [
 
 for (const { title, plugin, incomingPod, want, ...shape } of cases) {
   t.test(`${plugin}: ${title}`, async (t) => {
-    t.strictSame(scoresOf(createCluster(shape).decide(incomingPod), plugin), want);
+    t.strictSame(scoresOf(createCluster(shape).schedule(incomingPod), plugin), want);
   });
 }
 
@@ -209,7 +209,7 @@ t.test('weights are those of Kubernetes', async (t) => {
   const pluginNames = [
     'TaintToleration',
     'NodeAffinity',
-    fit,
+    fitPlugin,
     'PodTopologySpread',
     'InterPodAffinity',
     balancePlugin,
@@ -241,11 +241,11 @@ for (const [nodes, percentage, want] of [
 
 t.test('the next search starts where the last one ended', async (t) => {
   const nodes = Array.from({ length: 300 }, (_, index) => node(`n${index}`));
-  const { decide } = createCluster({ nodes });
+  const { schedule } = createCluster({ nodes });
   const visitedNodes = new Set<string>();
   for (let round = 0; round < 3; round += 1) {
-    const decision = decide(makePod(`p${round}`));
-    if (decision.kind === 'fits') for (const { name } of decision.feasible) visitedNodes.add(name);
+    const decision = schedule(makePod(`p${round}`));
+    if (decision.kind === 'fits') for (const { name } of decision.feasibleNodes) visitedNodes.add(name);
   }
   t.equal(visitedNodes.size, 300, 'three searches of 144 nodes each cover all nodes');
 });

@@ -21,11 +21,11 @@ t.test('pods that differ only in their node inclusion policies do not share cach
     nodes: [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' }, taints })],
     pods: [makePod('x', { on: 'a', labels: { app: 'web' } })],
   });
-  const [nodeSelector, honoring] = [{ [zone]: 'a' }, withZoneSpread({ nodeTaintsPolicy: 'Honor' })];
+  const [nodeSelector, honorsTaints] = [{ [zone]: 'a' }, withZoneSpread({ nodeTaintsPolicy: 'Honor' })];
   const cases: [PodOptions, string][] = [
     [withZoneSpread(), ''],
-    [honoring, 'a'],
-    [{ tolerations: [{ operator: 'Exists' }], ...honoring }, 'b'],
+    [honorsTaints, 'a'],
+    [{ tolerations: [{ operator: 'Exists' }], ...honorsTaints }, 'b'],
     [{ nodeSelector, ...withZoneSpread() }, 'a'],
     [{ nodeSelector, ...withZoneSpread({ nodeAffinityPolicy: 'Ignore' }) }, ''],
   ];

@@ -11,7 +11,7 @@ import type { Profile } from '../src/framework/profile.js';
 import { type Decision, schedulePod } from '../src/framework/schedule-pod.js';
 import { Nominator } from '../src/queue/nominator.js';
 
-export const hostname = 'kubernetes.io/hostname';
+export const hostnameLabel = 'kubernetes.io/hostname';
 export const zone = 'topology.kubernetes.io/zone';
 
 export interface NodeOptions {
@@ -31,7 +31,7 @@ export function node(name: string, shape: NodeOptions = {}): Node {
   return {
     apiVersion: 'v1',
     kind: 'Node',
-    metadata: { name, labels: { [hostname]: name, ...labels } },
+    metadata: { name, labels: { [hostnameLabel]: name, ...labels } },
     spec: {
       ...(taints === undefined ? {} : { taints }),
       ...(unschedulable === undefined ? {} : { unschedulable }),
@@ -118,7 +118,7 @@ export interface TestCluster {
   readonly handle: Handle;
   /** The requested preemptions, as `victim for preemptor on node`. */
   readonly preempted: string[];
-  decide(incomingPod: Pod, options?: { readonly dryRun?: boolean }): Decision;
+  schedule(incomingPod: Pod, options?: { readonly dryRun?: boolean }): Decision;
 }
 
 export function createCluster(shape: ClusterOptions): TestCluster {
@@ -184,7 +184,7 @@ export function createCluster(shape: ClusterOptions): TestCluster {
     cache,
     handle,
     preempted,
-    decide: (incomingPod, options = {}) => {
+    schedule: (incomingPod, options = {}) => {
       snapshot.update(cache);
       const context = { profile, snapshot, nominations: nominator, random: handle.random, start, ...options };
       return schedulePod(context, createPodInfo(incomingPod));
@@ -206,14 +206,14 @@ export function scoresOf(decision: Decision, plugin: string): Record<string, num
   const scores = decision.scored?.plugins.find(({ name }) => name === plugin)?.scores;
   return scores === undefined
     ? undefined
-    : Object.fromEntries(decision.feasible.map(({ name }, index) => [name, scores[index] ?? Number.NaN]));
+    : Object.fromEntries(decision.feasibleNodes.map(({ name }, index) => [name, scores[index] ?? Number.NaN]));
 }
 
 /** Returns the names of the nodes on which the pod fits, concatenated: 'ab' for nodes a and b. */
 export function feasibleNodes(testCluster: TestCluster, incomingPod: Pod): string {
-  const decision = testCluster.decide(incomingPod, { dryRun: true });
+  const decision = testCluster.schedule(incomingPod, { dryRun: true });
   return decision.kind === 'fits'
-    ? decision.feasible
+    ? decision.feasibleNodes
         .map(({ name }) => name)
         .sort()
         .join('')

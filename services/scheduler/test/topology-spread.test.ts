@@ -5,7 +5,7 @@ import t from 'tap';
 import {
   type ClusterOptions,
   createCluster,
-  hostname,
+  hostnameLabel,
   listerOf,
   node,
   outcome,
@@ -62,14 +62,14 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
     title: 'a larger skew is allowed',
     incomingPod: podWithSpread(
       makeConstraint({ maxSkew: 2, topologyKey: zone }),
-      makeConstraint({ topologyKey: hostname }),
+      makeConstraint({ topologyKey: hostnameLabel }),
     ),
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'by host',
-    incomingPod: podWithSpread(makeConstraint({ topologyKey: hostname })),
+    incomingPod: podWithSpread(makeConstraint({ topologyKey: hostnameLabel })),
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
@@ -175,14 +175,14 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
   },
   {
     title: 'two constraints must both hold',
-    incomingPod: podWithSpread(makeConstraint(), makeConstraint({ topologyKey: hostname })),
+    incomingPod: podWithSpread(makeConstraint(), makeConstraint({ topologyKey: hostnameLabel })),
     pods: [boundPod('b1')],
     want: 'a1',
   },
 ];
 
 for (const { title, incomingPod, want, ...shape } of filterCases) {
-  t.test(title, async (t) => t.equal(outcome(createCluster({ nodes, ...shape }).decide(incomingPod)), want));
+  t.test(title, async (t) => t.equal(outcome(createCluster({ nodes, ...shape }).schedule(incomingPod)), want));
 }
 
 const soft = (overrides: Partial<TopologySpreadConstraint> = {}) =>
@@ -225,7 +225,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   },
   {
     title: 'by host',
-    incomingPod: podWithSpread(soft({ topologyKey: hostname })),
+    incomingPod: podWithSpread(soft({ topologyKey: hostnameLabel })),
     pods: [boundPod('a1'), boundPod('a1'), boundPod('a2')],
     want: { a1: 0, a2: 33, b1: 100 },
   },
@@ -293,6 +293,6 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
 
 for (const { title, incomingPod, want, ...shape } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
-    t.strictSame(scoresOf(createCluster({ nodes, ...shape }).decide(incomingPod), 'PodTopologySpread'), want),
+    t.strictSame(scoresOf(createCluster({ nodes, ...shape }).schedule(incomingPod), 'PodTopologySpread'), want),
   );
 }

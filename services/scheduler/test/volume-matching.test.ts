@@ -26,27 +26,27 @@ const baseObject = <Kind extends string>(kind: Kind, name: string) => ({
 });
 
 t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it', async (t) => {
-  const fast = (spec: PersistentVolume['spec'] = {}) =>
+  const fastVolume = (spec: PersistentVolume['spec'] = {}) =>
     volume('v', { accessModes: ['ReadWriteOnce', 'ReadOnlyMany'], ...spec }, { disk: 'fast' });
   const dataPvc = makePvc('data', {
     accessModes: ['ReadWriteOnce', 'ReadOnlyMany'],
     selector: { matchLabels: { disk: 'fast' } },
   });
   const cases: [string, PersistentVolume[], string][] = [
-    ['matching', [fast()], 'ab'],
-    ['without the label', [{ ...fast(), metadata: { name: 'v' } }], ''],
-    ['with one of two modes', [fast({ accessModes: ['ReadWriteOnce'] })], ''],
-    ['a block device', [fast({ volumeMode: 'Block' })], ''],
-    ['with other attributes', [fast({ volumeAttributesClassName: 'gold' })], ''],
-    ['released', [{ ...fast(), status: { phase: 'Released' } }], ''],
-    ['being deleted', [{ ...fast(), metadata: { deletionTimestamp: 'now', ...fast().metadata } }], ''],
-    ['for this claim', [fast({ claimRef: meta('data') })], 'ab'],
-    ['for its name', [fast({ claimRef: { ...meta('data'), uid: '' } })], 'ab'],
-    ['for an earlier claim', [fast({ claimRef: { ...meta('data'), uid: 'old' } })], ''],
-    ['for another namespace', [fast({ claimRef: { name: 'data', namespace: 'other' } })], ''],
+    ['matching', [fastVolume()], 'ab'],
+    ['without the label', [{ ...fastVolume(), metadata: { name: 'v' } }], ''],
+    ['with one of two modes', [fastVolume({ accessModes: ['ReadWriteOnce'] })], ''],
+    ['a block device', [fastVolume({ volumeMode: 'Block' })], ''],
+    ['with other attributes', [fastVolume({ volumeAttributesClassName: 'gold' })], ''],
+    ['released', [{ ...fastVolume(), status: { phase: 'Released' } }], ''],
+    ['being deleted', [{ ...fastVolume(), metadata: { deletionTimestamp: 'now', ...fastVolume().metadata } }], ''],
+    ['for this claim', [fastVolume({ claimRef: meta('data') })], 'ab'],
+    ['for its name', [fastVolume({ claimRef: { ...meta('data'), uid: '' } })], 'ab'],
+    ['for an earlier claim', [fastVolume({ claimRef: { ...meta('data'), uid: 'old' } })], ''],
+    ['for another namespace', [fastVolume({ claimRef: { name: 'data', namespace: 'other' } })], ''],
     [
       'for this claim, beside a free one',
-      [fast(), volume('own', { claimRef: meta('data'), ...onHost('b') })],
+      [fastVolume(), volume('own', { claimRef: meta('data'), ...onHost('b') })],
       'b',
     ],
   ];
@@ -68,10 +68,10 @@ t.test('a PVC that names a volume counts as bound only once the binding is marke
     claims: listerOf(claims),
     volumes: listerOf([volume('v', { storageClassName: 'x', ...onHost('b') })]),
   };
-  const { decide } = createCluster({ nodes, listers });
-  t.equal(outcome(decide(podWithPvcs('done'))), 'b');
-  t.match(outcome(decide(podWithPvcs('late', 'begun'))), /unbound immediate/);
-  t.match(outcome(decide(podWithPvcs('late', 'done'))), /1 node.* node affinity, 2 node.* find available/);
+  const { schedule } = createCluster({ nodes, listers });
+  t.equal(outcome(schedule(podWithPvcs('done'))), 'b');
+  t.match(outcome(schedule(podWithPvcs('late', 'begun'))), /unbound immediate/);
+  t.match(outcome(schedule(podWithPvcs('late', 'done'))), /1 node.* node affinity, 2 node.* find available/);
 });
 
 t.test('the PVC of an ephemeral volume must be controlled by its pod', async (t) => {
@@ -108,7 +108,7 @@ t.test('a volume is provisioned where its driver reports enough capacity (KEP-14
     [{ storageClassName: 'x' }, ''],
     [{ nodeTopology: undefined }, ''],
   ];
-  for (const [difference, expected] of cases) {
+  for (const [overrides, expected] of cases) {
     const listers = {
       storageClasses,
       claims: listerOf([makePvc('data', { storageClassName: 'made' })]),
@@ -117,7 +117,7 @@ t.test('a volume is provisioned where its driver reports enough capacity (KEP-14
       ]),
       storageCapacities: listerOf([
         { ...storageCapacity, capacity: '1Mi' },
-        { ...storageCapacity, ...difference },
+        { ...storageCapacity, ...overrides },
       ]),
     };
     t.equal(feasibleNodes(createCluster({ nodes, listers }), podWithPvcs('data')), expected);
@@ -156,15 +156,15 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
     [(name, readOnly) => ({ name, rbd: { image: name, monitors: ['m'], readOnly } }), 'ab'],
     [(name, readOnly) => ({ name, awsElasticBlockStore: { volumeID: name, readOnly } }), 'b'],
   ];
-  for (const [disk, readers] of kinds) {
+  for (const [makeDisk, readers] of kinds) {
     const pods = [
       user('idle', 'a'),
-      makePod('x', { on: 'a', volumes: [disk('read', true), disk('written', false)] }),
+      makePod('x', { on: 'a', volumes: [makeDisk('read', true), makeDisk('written', false)] }),
     ];
-    const podDisks = [disk('read', true), disk('read', false), disk('written', true), disk('free', false)];
+    const podDisks = [makeDisk('read', true), makeDisk('read', false), makeDisk('written', true), makeDisk('free', false)];
     t.strictSame(
       podDisks.map((diskUnderTest) =>
-        feasibleNodes(createCluster({ nodes, pods }), makePod('p', { volumes: [diskUnderTest, disk('own', false)] })),
+        feasibleNodes(createCluster({ nodes, pods }), makePod('p', { volumes: [diskUnderTest, makeDisk('own', false)] })),
       ),
       [readers, 'b', 'b', 'ab'],
     );

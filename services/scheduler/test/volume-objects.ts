@@ -7,7 +7,7 @@ export const meta = (name: string) => ({ name, namespace: 'default', uid: `uid-$
 export const makePvc = (
   name: string,
   overrides: NonNullable<PersistentVolumeClaim['spec']> = {},
-  extra: Partial<PersistentVolumeClaim> = {},
+  objectOverrides: Partial<PersistentVolumeClaim> = {},
 ): PersistentVolumeClaim => ({
   apiVersion: 'v1',
   kind: 'PersistentVolumeClaim',
@@ -18,7 +18,7 @@ export const makePvc = (
     resources: { requests: { storage: '1Gi' } },
     ...overrides,
   },
-  ...extra,
+  ...objectOverrides,
 });
 export const boundPvc = (
   name: string,

@@ -262,7 +262,7 @@ const listers = ({
 for (const { title, incomingPod, want, claims = [], volumes = [], csiNodes = [], ...shape } of cases) {
   t.test(title, async (t) => {
     const testCluster = createCluster({ nodes, ...shape, listers: listers({ claims, volumes, csiNodes }) });
-    t.equal(outcome(testCluster.decide(incomingPod)), want);
+    t.equal(outcome(testCluster.schedule(incomingPod)), want);
   });
 }
 
@@ -276,9 +276,9 @@ t.test('a volume that is reserved for one pod is not used for the next one', asy
   const nodeInfo = testCluster.snapshot.node('b') ?? testCluster.cache.node('b');
   if (nodeInfo === undefined) throw new Error('no node b');
   t.equal(plugin?.reserve?.(info, nodeInfo), undefined);
-  t.match(outcome(testCluster.decide(podWithPvcs('y'))), /didn't find available persistent volumes/);
+  t.match(outcome(testCluster.schedule(podWithPvcs('y'))), /didn't find available persistent volumes/);
   plugin?.unreserve?.(info, 'b');
-  t.equal(outcome(testCluster.decide(podWithPvcs('y'))), 'b');
+  t.equal(outcome(testCluster.schedule(podWithPvcs('y'))), 'b');
 });
 
 t.test('a pod is bound after its PVCs', async (t) => {

@@ -38,7 +38,7 @@ interface SearchNode {
  */
 export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
   const { statesMax, progress } = options;
-  const visited = new Set<string>([digest(new RaftGroup(bounds, options))]);
+  const visited = new Set<string>([stateHashOf(new RaftGroup(bounds, options))]);
   let level: SearchNode[] = [{ parent: undefined, action: undefined }];
   let transitions = 0;
   let depth = 0;
@@ -50,7 +50,7 @@ export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
     for (const node of level) {
       const steps = stepsTo(node);
       const currentGroup = replay(bounds, options, steps);
-      const actions = currentGroup.enabled();
+      const actions = currentGroup.enabledActions();
       for (const action of actions) {
         // An action mutates the group, so every action except the last needs a freshly replayed copy.
         const group = action === actions.at(-1) ? currentGroup : replay(bounds, options, steps);
@@ -58,7 +58,7 @@ export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
         transitions += 1;
         if (failure !== undefined)
           return result({ ...failure, story: timelineOf(bounds, options, [...steps, action]) }, false);
-        const key = digest(group);
+        const key = stateHashOf(group);
         if (visited.has(key)) continue;
         visited.add(key);
         nextFrontier.push({ parent: node, action });
@@ -72,7 +72,7 @@ export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
   return result(undefined, true);
 }
 
-function digest(group: RaftGroup): string {
+function stateHashOf(group: RaftGroup): string {
   return createHash('sha1').update(group.stateKey).digest('base64');
 }
 

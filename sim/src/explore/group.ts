@@ -97,7 +97,7 @@ export class RaftGroup {
    * Returns the possible next actions. The members are symmetric at the start, so the only initial action is
    * a campaign by the first member.
    */
-  enabled(): Action[] {
+  enabledActions(): Action[] {
     if (this.#remaining.campaign === this.#bounds.campaigns) return [{ type: 'campaign', at: 0 }];
     const actions: Action[] = this.#pending.length > 0 ? [{ type: 'next', queueIndex: 0 }] : [];
     for (const [at, { raft }] of this.#members.entries()) {

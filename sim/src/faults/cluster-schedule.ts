@@ -27,20 +27,20 @@ export interface FaultHosts {
 }
 
 function drawFaultsOf(random: Random, target: string, { all, watchers }: FaultHosts): HostFault[] {
-  const drawMs = (msMax = durationMsMax) => 200 + random.next() * random.next() * msMax;
+  const drawDurationMs = (msMax = durationMsMax) => 200 + random.next() * random.next() * msMax;
   const direction = directions[random.int(directions.length)] ?? 'both';
   const roll = random.next();
   if (roll < 0.35 && !watchers.includes(target)) {
     const wholeNode = target.startsWith('node-') && random.next() < 0.4;
-    return [{ kind: 'kill', target, wholeNode, durationMs: drawMs(downMsMax) }];
+    return [{ kind: 'kill', target, wholeNode, durationMs: drawDurationMs(downMsMax) }];
   }
-  if (roll < 0.5) return [{ kind: 'pause', target, durationMs: drawMs() }];
-  if (roll < 0.7) return [partitionHost(target, [...all, ...watchers], direction, drawMs())];
+  if (roll < 0.5) return [{ kind: 'pause', target, durationMs: drawDurationMs() }];
+  if (roll < 0.7) return [partitionHost(target, [...all, ...watchers], direction, drawDurationMs())];
   if (roll < 0.88) {
     const otherHosts = all.filter((other) => other !== target);
-    return [partitionHost(target, [otherHosts[random.int(otherHosts.length)] ?? ''], direction, drawMs())];
+    return [partitionHost(target, [otherHosts[random.int(otherHosts.length)] ?? ''], direction, drawDurationMs())];
   }
-  const slow = { delayMs: random.next() * 300, jitterMs: random.next() * 600, durationMs: drawMs() };
+  const slow = { delayMs: random.next() * 300, jitterMs: random.next() * 600, durationMs: drawDurationMs() };
   return [
     { kind: 'link', from: target, to: '*', ...slow },
     { kind: 'link', from: '*', to: target, ...slow },

@@ -23,7 +23,7 @@ export function partitionHost(
 const namesShownMax = 4;
 
 /** Describes a fault for the timeline, with rounded numbers and without long lists of hosts. */
-export function describeBriefly(fault: HostFault): string {
+export function describeFaultBriefly(fault: HostFault): string {
   const shorten = (field: string, value: unknown) => {
     if (typeof value === 'number') return Number(value.toFixed(field.endsWith('Rate') ? 2 : 0));
     return Array.isArray(value) && value.length > namesShownMax ? ['all others'] : value;

@@ -1,7 +1,7 @@
 import { type Effect, faultTypeOf } from '@kubelab/chaos';
 import type { Simulation } from '@kubelab/world';
 import type { SimulationRecorder } from '../recording.js';
-import { describeBriefly, type HostFault } from './host-fault.js';
+import { describeFaultBriefly, type HostFault } from './host-fault.js';
 
 export const healthySyncMsMax = 2;
 
@@ -34,7 +34,7 @@ export class FaultInjector {
       this.recordFault(
         index === 0 ? `${id}` : `${id}.${index}`,
         fault,
-        describeBriefly(fault),
+        describeFaultBriefly(fault),
         fault.durationMs,
       );
       this.inject(fault);
@@ -48,15 +48,15 @@ export class FaultInjector {
   recordFault(id: string, fault: object, text: string, durationMs: number | undefined): void {
     const { note, recorder, simulation } = this.#dependencies;
     note(`[${id}] ${text}`);
-    recorder?.fault(id, fault, text, durationMs);
+    recorder?.recordFault(id, fault, text, durationMs);
     this.disturbedAtMs.push(simulation.nowMs);
   }
 
   inject(fault: HostFault): void {
-    for (const effect of this.#effects(fault)) this.#apply(effect);
+    for (const effect of this.#effectsOf(fault)) this.#apply(effect);
     if (fault.durationMs === undefined) return;
     this.endAfter(fault.durationMs, () => {
-      for (const effect of this.#effects(fault)) this.#revert(effect);
+      for (const effect of this.#effectsOf(fault)) this.#revert(effect);
     });
   }
 
@@ -75,7 +75,7 @@ export class FaultInjector {
   heal(recover: (name: string) => void): void {
     const { note, recorder, simulation, hosts } = this.#dependencies;
     note('everything is mended');
-    recorder?.healed();
+    recorder?.recordAllHealed();
     this.disturbedAtMs.push(simulation.nowMs);
     simulation.network.heal();
     for (const name of hosts()) {
@@ -101,11 +101,11 @@ export class FaultInjector {
     simulation.schedule(20, () => restart(name));
   }
 
-  #effects(fault: HostFault): readonly Effect[] {
+  #effectsOf(fault: HostFault): readonly Effect[] {
     return faultTypeOf(fault.kind).effects(fault, {
       instanceNames: this.#dependencies.hosts(),
       instances: (name) => [name],
-      healable: (name) => [name],
+      healableInstances: (name) => [name],
       links: (candidates) => candidates,
     });
   }

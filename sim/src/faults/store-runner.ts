@@ -12,7 +12,7 @@ import {
 } from './store-schedule.js';
 
 /** The time limit for a series of leader crashes (the fault kind `hunt`), in case no leader is elected. */
-const huntMsMax = 6_000;
+const crashSeriesMsMax = 6_000;
 const leaderPollMs = 5;
 const corruptionDownMs = 120;
 
@@ -26,7 +26,7 @@ export class FaultRunner {
   readonly #operator: EtcdAdmin;
   readonly injector: FaultInjector;
   /** The deadline of the current series of leader crashes. No other series starts while one is running. */
-  #huntUntilMs = 0;
+  #crashSeriesUntilMs = 0;
   #isHealed = false;
 
   constructor(
@@ -53,7 +53,7 @@ export class FaultRunner {
   }
 
   heal(): void {
-    this.#huntUntilMs = 0;
+    this.#crashSeriesUntilMs = 0;
     this.#isHealed = true;
     this.injector.heal((name) => {
       const disk = this.#simulation.diskFaults(name);
@@ -102,21 +102,21 @@ export class FaultRunner {
    * terms, as in figure 8 of the Raft paper.
    */
   #crashLeaders(strikes: LeaderCrash[]): void {
-    if (this.#simulation.nowMs < this.#huntUntilMs) return;
-    this.#huntUntilMs = this.#simulation.nowMs + huntMsMax;
+    if (this.#simulation.nowMs < this.#crashSeriesUntilMs) return;
+    this.#crashSeriesUntilMs = this.#simulation.nowMs + crashSeriesMsMax;
     const crashNextLeader = () => {
-      if (this.#simulation.nowMs >= this.#huntUntilMs) return;
+      if (this.#simulation.nowMs >= this.#crashSeriesUntilMs) return;
       const leader = this.#store.leader();
       if (leader === undefined) return this.#simulation.schedule(leaderPollMs, crashNextLeader);
       const strike = strikes.shift();
       if (strike === undefined) {
-        this.#huntUntilMs = 0;
+        this.#crashSeriesUntilMs = 0;
         return undefined;
       }
       if (strike.cut)
         this.injector.inject(partitionHost(leader, this.#store.members(), 'both', strike.aliveMs));
       return this.#simulation.schedule(strike.aliveMs, () => {
-        if (this.#simulation.nowMs >= this.#huntUntilMs) return;
+        if (this.#simulation.nowMs >= this.#crashSeriesUntilMs) return;
         this.#store.note(`the hunted ${leader} crashes`);
         this.injector.inject({ kind: 'kill', target: leader, durationMs: strike.downMs });
         this.#simulation.schedule(leaderPollMs, crashNextLeader);
@@ -139,8 +139,8 @@ export class FaultRunner {
     this.#store.markCorrupt(name);
     this.#store.crash(name);
     this.#simulation.schedule(corruptionDownMs / 2, () => {
-      const flipped = this.#store.rot(name, position);
-      this.#store.note(flipped ?? 'its log is still too short for that');
+      const corruptionText = this.#store.rot(name, position);
+      this.#store.note(corruptionText ?? 'its log is still too short for that');
     });
     this.#simulation.schedule(corruptionDownMs, () => this.#store.restart(name));
   }

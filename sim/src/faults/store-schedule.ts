@@ -45,26 +45,26 @@ const directions = ['both', 'both', 'both', 'in', 'out'] as const;
 function weightedFaults(random: Random): (readonly [weight: number, draw: () => TargetedFault])[] {
   const upTo = (max: number) => random.next() * max;
   const member = () => random.int(initialMembers);
-  const drawMs = () => 50 + upTo(1_200);
-  const direction = () => directions[random.int(directions.length)] ?? 'both';
+  const drawDurationMs = () => 50 + upTo(1_200);
+  const drawDirection = () => directions[random.int(directions.length)] ?? 'both';
   const drawCrash = () => ({ aliveMs: 20 + upTo(130), cut: random.next() < 0.6, downMs: 20 + upTo(250) });
   const drawCrashes = () => Array.from({ length: 4 + random.int(leaderCrashesMax - 4) }, drawCrash);
   const rates = () => ({ lossRate: upTo(0.4), duplicateRate: upTo(0.3), reorderRate: upTo(0.5) });
   const drawDiskFault = (): TargetedFault =>
     random.next() < 0.5
-      ? { target: member(), fault: { kind: 'failingDisk', durationMs: drawMs() } }
-      : faultOn(member(), { kind: 'disk', full: true, durationMs: drawMs() });
+      ? { target: member(), fault: { kind: 'failingDisk', durationMs: drawDurationMs() } }
+      : faultOn(member(), { kind: 'disk', full: true, durationMs: drawDurationMs() });
   return [
-    [2, () => faultOn(member(), { kind: 'kill', durationMs: drawMs() })],
+    [2, () => faultOn(member(), { kind: 'kill', durationMs: drawDurationMs() })],
     [1, () => powerCut(Array.from({ length: 5 }, () => upTo(200)))],
-    [1, () => partition(member(), drawMs(), direction())],
-    [1.5, () => partition('leader', 400 + upTo(800), direction())],
-    [1, () => linkNoise(drawMs(), { ...rates(), jitterMs: upTo(40) })],
-    [0.7, () => faultOn(member(), { kind: 'pause', durationMs: drawMs() })],
+    [1, () => partition(member(), drawDurationMs(), drawDirection())],
+    [1.5, () => partition('leader', 400 + upTo(800), drawDirection())],
+    [1, () => linkNoise(drawDurationMs(), { ...rates(), jitterMs: upTo(40) })],
+    [0.7, () => faultOn(member(), { kind: 'pause', durationMs: drawDurationMs() })],
     // The pause is long enough for the other members to elect a new leader.
     [1, () => pausedLeader({ pausedMs: 500 + upTo(800), cutOffMs: 200 + upTo(400) })],
     [0.5, () => faultOn('leader', { kind: 'pause', durationMs: 400 + upTo(800) })],
-    [1, () => faultOn(member(), { kind: 'disk', durationMs: drawMs(), fsyncDelayMs: 20 + upTo(300) })],
+    [1, () => faultOn(member(), { kind: 'disk', durationMs: drawDurationMs(), fsyncDelayMs: 20 + upTo(300) })],
     [1, drawDiskFault],
     [1, () => ({ fault: { kind: 'hunt', strikes: drawCrashes() } })],
     [1, () => faultOn(member(), { kind: 'clock', skewMs: (random.next() - 0.5) * 120_000 })],
@@ -114,7 +114,7 @@ function pausedLeader({ pausedMs, cutOffMs }: { pausedMs: number; cutOffMs: numb
  * Draws the schedule of a seed up to `untilMs`. Several faults may be active at once. Each run omits some
  * kinds, so that the remaining kinds occur more often (swarm testing, Groce et al. 2012).
  */
-export function drawFaults(random: Random, everyMsMax: number, untilMs: number): StoreEntry[] {
+export function drawFaults(random: Random, gapMsMax: number, untilMs: number): StoreEntry[] {
   const weightedKinds = weightedFaults(random).map(([weight, draw]) => ({
     weight: random.next() < 0.75 ? weight : 0,
     draw,
@@ -124,7 +124,7 @@ export function drawFaults(random: Random, everyMsMax: number, untilMs: number):
   for (
     let atMs = 300 + random.next() * 400;
     atMs < untilMs && totalWeight > 0;
-    atMs += random.next() * everyMsMax
+    atMs += random.next() * gapMsMax
   ) {
     let roll = random.next() * totalWeight;
     const kind = weightedKinds.find(({ weight }) => {

@@ -16,13 +16,13 @@ const estimateToleranceMs = 2_500;
 export interface GroundTruth {
   readonly faults: readonly Fault[];
   /** The component, pod and node events that the simulation observed. */
-  readonly facts: readonly ObservedEvent[];
-  readonly electionsMs: readonly number[];
+  readonly observedEvents: readonly ObservedEvent[];
+  readonly electionTimesMs: readonly number[];
   /** The periods during which the client's writes were pending. */
   readonly waits: readonly Period[];
   readonly failures: ServiceCaller['failures'];
   /** The incidents as they were reported just before each fault. */
-  readonly earlier: readonly IncidentSummary[];
+  readonly earlierReports: readonly IncidentSummary[];
 }
 
 type Check = (truth: GroundTruth, incidents: readonly Incident[]) => Iterable<string>;
@@ -94,7 +94,7 @@ function* oneStory({ faults }: GroundTruth, incidents: readonly Incident[]): Ite
 
 /** Each reported step must have happened, and elections and a lost quorum must be reported. */
 function* trueSteps(
-  { faults, facts, electionsMs }: GroundTruth,
+  { faults, observedEvents, electionTimesMs }: GroundTruth,
   incidents: readonly Incident[],
 ): Iterable<string> {
   const activeEtcdFaults = (atMs: number, slackMs: number) =>
@@ -106,12 +106,12 @@ function* trueSteps(
     const { kind, subject, timeMs } = step;
     if (kind === 'component.ended' || kind === 'component.silent')
       return faults.some((fault) => isStepOf(fault, step));
-    if (kind === 'raft.elected') return electionsMs.some((atMs) => isNear(atMs, timeMs, 1));
+    if (kind === 'raft.elected') return electionTimesMs.some((atMs) => isNear(atMs, timeMs, 1));
     if (kind === 'raft.majorityLost') return activeEtcdFaults(timeMs, estimateToleranceMs).length >= 2;
     if (!/^(component\.started|node\.(notReady|tainted)|pod\.(evicted|created|bound))$/.test(kind))
       return true;
     // The independent observer watches the API, so it may learn of a step only after an outage.
-    return facts.some((fact) => fact.kind === kind && fact.subject === subject && fact.timeMs >= timeMs - 1);
+    return observedEvents.some((fact) => fact.kind === kind && fact.subject === subject && fact.timeMs >= timeMs - 1);
   };
   for (const incident of incidents)
     for (const step of incident.steps) {
@@ -126,7 +126,7 @@ function* trueSteps(
         yield `'${incident.title}' wrongly says: ${step.instance} ${step.text}`;
     }
   const steps = incidents.flatMap((incident) => incident.steps);
-  for (const atMs of electionsMs) {
+  for (const atMs of electionTimesMs) {
     const count = steps.filter(
       ({ kind, timeMs }) => kind === 'raft.elected' && isNear(atMs, timeMs, 1),
     ).length;
@@ -183,7 +183,7 @@ function* toldConnections(truth: GroundTruth, incidents: readonly Incident[]): I
 /** The reported recovery time must be the end of an outage, and must not change later. */
 function* workedAgain(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   for (const { id, title, effect, recoveredMs = 0 } of incidents) {
-    const earlierReport = truth.earlier.find((reported) => reported.id === id && reported.recoveredMs !== undefined);
+    const earlierReport = truth.earlierReports.find((reported) => reported.id === id && reported.recoveredMs !== undefined);
     if (earlierReport !== undefined && !isNear(earlierReport.recoveredMs ?? 0, recoveredMs))
       yield `the recovery of '${title}' has moved by ${Math.round(recoveredMs - (earlierReport.recoveredMs ?? 0))} ms`;
     const outages = [
@@ -225,7 +225,7 @@ const checks: Readonly<Record<string, Check>> = {
 };
 
 /** Returns each disagreement between the reports and the truth, with the name of its check. */
-export function disagreements(truth: GroundTruth, incidents: readonly Incident[]): string[] {
+export function findMismatches(truth: GroundTruth, incidents: readonly Incident[]): string[] {
   return Object.entries(checks).flatMap(([name, check]) =>
     [...check(truth, incidents)].map((text) => `${name}: ${text}`),
   );

@@ -4,7 +4,7 @@
 import type { Incident } from '@kubelab/history/incidents';
 import type { HistoryBug } from '../planted/bugs.js';
 import { runSeeds } from '../seeds.adapter.js';
-import { disagreements } from './checks.js';
+import { findMismatches } from './checks.js';
 import { drawSchedule } from './schedule.js';
 import { Trial } from './trial.js';
 
@@ -45,7 +45,7 @@ async function runSeed(seed: number, { planted, mode, print }: IncidentsCommand)
   const violations: string[] = [];
   for (let scheduleNumber = 1; scheduleNumber <= schedulesPerSeed; scheduleNumber += 1) {
     const { truth, incidents } = await trial.play(drawSchedule(random));
-    violations.push(...disagreements(truth, incidents).map((text) => `schedule ${scheduleNumber}: ${text}`));
+    violations.push(...findMismatches(truth, incidents).map((text) => `schedule ${scheduleNumber}: ${text}`));
     if (mode !== 'print') continue;
     const faults = truth.faults.map(
       ({ action, victim, fromMs, toMs }) =>

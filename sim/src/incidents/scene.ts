@@ -16,7 +16,7 @@ import { createSimulation, type Simulation } from '@kubelab/world';
 import { tlsOf, wirePort } from '../kubernetes/control-plane.js';
 import { type ClusterOptions, SimulatedCluster } from '../kubernetes/hosts.js';
 import { isReady } from '../kubernetes/invariants.js';
-import { deployment } from '../kubernetes/manifests.js';
+import { makeDeployment } from '../kubernetes/manifests.js';
 
 const store = {
   leaseReads: false,
@@ -42,7 +42,7 @@ export interface ObservedEvent {
 export class IncidentScene {
   readonly simulation: Simulation;
   readonly cluster: SimulatedCluster;
-  readonly facts: ObservedEvent[] = [];
+  readonly observedEvents: ObservedEvent[] = [];
   readonly #isolated = new Set<string>();
   readonly #client: Client;
   readonly #pods: Informer<Pod>;
@@ -64,12 +64,12 @@ export class IncidentScene {
     const { log } = silentTelemetry(world, 'witness', 'witness');
     this.#client = client;
     this.#pods = new Informer<Pod>(client, podKind, { world, log });
-    this.#pods.handle({
+    this.#pods.addHandlers({
       changed: (pod, old) => this.#podChanged(pod, old),
       deleted: (pod) => this.#recordEvent('pod.removed', `pod/default/${pod.metadata.name}`),
     });
     const nodes = new Informer<Node>(client, nodeKind, { world, log });
-    nodes.handle({ changed: (node, old) => this.#nodeChanged(node, old) });
+    nodes.addHandlers({ changed: (node, old) => this.#nodeChanged(node, old) });
     this.#pods.start();
     nodes.start();
   }
@@ -86,7 +86,7 @@ export class IncidentScene {
       spec,
     };
     await scene.advanceSeconds(2);
-    await scene.settle(scene.#client.for<KubeObject>(deploymentKind).create(deployment('web', 6, {})));
+    await scene.settle(scene.#client.for<KubeObject>(deploymentKind).create(makeDeployment('web', 6, {})));
     await scene.settle(scene.#client.for<KubeObject>(serviceKind).create(service));
     await scene.runUntil(() => scene.#pods.list().filter(isReady).length === 6);
     await scene.advanceSeconds(30);
@@ -138,9 +138,9 @@ export class IncidentScene {
     await this.simulation.run({ untilMs: this.simulation.nowMs + seconds * 1_000 });
   }
 
-  async runUntil(holds: () => boolean): Promise<void> {
-    await this.simulation.run({ untilMs: this.simulation.nowMs + 120_000, until: holds });
-    if (!holds()) throw new Error('not within two minutes');
+  async runUntil(condition: () => boolean): Promise<void> {
+    await this.simulation.run({ untilMs: this.simulation.nowMs + 120_000, until: condition });
+    if (!condition()) throw new Error('not within two minutes');
   }
 
   /** Runs the simulation until the promise settles. */
@@ -178,7 +178,7 @@ export class IncidentScene {
 
   #podChanged(pod: Pod, old: Pod | undefined): void {
     const subject = `pod/default/${pod.metadata.name}`;
-    const becomes = (holds: (pod: Pod) => boolean) => holds(pod) && (old === undefined || !holds(old));
+    const becomes = (condition: (pod: Pod) => boolean) => condition(pod) && (old === undefined || !condition(old));
     if (old === undefined) this.#recordEvent('pod.created', subject);
     if (becomes(({ spec }) => spec?.nodeName !== undefined)) this.#recordEvent('pod.bound', subject);
     if (becomes(isReady)) this.#recordEvent('pod.ready', subject);
@@ -200,6 +200,6 @@ export class IncidentScene {
   }
 
   #recordEvent(kind: string, subject: string): void {
-    this.facts.push({ kind, subject, timeMs: this.nowMs });
+    this.observedEvents.push({ kind, subject, timeMs: this.nowMs });
   }
 }

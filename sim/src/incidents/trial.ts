@@ -1,6 +1,6 @@
 import { ApiError, deploymentKind, type KubeObject, serviceKind } from '@kubelab/api';
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
-import { deployment, makeService } from '../kubernetes/manifests.js';
+import { makeDeployment, makeService } from '../kubernetes/manifests.js';
 import type { HistoryBug } from '../planted/bugs.js';
 import { importWith } from '../planted/load.adapter.js';
 import type { GroundTruth } from './checks.js';
@@ -25,13 +25,13 @@ const resolveWaitSeconds = { first: 4, max: 60 };
 export class Trial {
   readonly scene: IncidentScene;
   /** The exports of the history service module. `retold` overwrites them to plant a bug. */
-  readonly #history: object;
+  readonly #historyModule: object;
   readonly #serviceCaller: ServiceCaller;
   readonly #writer: SteadyWriter;
   readonly #admin: ReturnType<IncidentScene['cluster']['person']>;
 
-  private constructor(scene: IncidentScene, caller: ServiceCaller, history: object) {
-    this.#history = history;
+  private constructor(scene: IncidentScene, caller: ServiceCaller, historyModule: object) {
+    this.#historyModule = historyModule;
     this.scene = scene;
     this.#serviceCaller = caller;
     this.#admin = scene.cluster.person('author');
@@ -39,13 +39,13 @@ export class Trial {
   }
 
   static async start(seed: number, planted?: HistoryBug): Promise<Trial> {
-    const history = { ...(await importWith('@kubelab/history-service', planted)) };
+    const historyModule = { ...(await importWith('@kubelab/history-service', planted)) };
     const caller = new ServiceCaller();
     const scene = new IncidentScene(seed, {
-      startHistory: (...args) => history.startHistory(...args),
+      startHistory: (...args) => historyModule.startHistory(...args),
       startProxy: (...args) => caller.startProxy(...args),
     });
-    const trial = new Trial(scene, caller, history);
+    const trial = new Trial(scene, caller, historyModule);
     const { client } = trial.#admin;
     await scene.runUntil(() => scene.cluster.isReady());
     await scene.advanceSeconds(2);
@@ -65,7 +65,7 @@ export class Trial {
     const { scene } = this;
     const startedAtMs = scene.nowMs;
     const faults: Fault[] = [];
-    const earlier: IncidentSummary[] = [];
+    const earlierReports: IncidentSummary[] = [];
     const repairs: Promise<void>[] = [];
     await scene.advanceSeconds(1);
     for (const planned of schedule) {
@@ -74,7 +74,7 @@ export class Trial {
       await scene.advanceSeconds(Math.max(0, planned.gapMs - leadMs) / 1_000);
       this.#writer.fastWritesUntilMs = scene.nowMs + fastWritesMs;
       await scene.advanceSeconds(leadMs / 1_000);
-      if (planned.gapMs > 0) earlier.push(...(await scene.summaries(startedAtMs)));
+      if (planned.gapMs > 0) earlierReports.push(...(await scene.summaries(startedAtMs)));
       const isFree = (name: string) =>
         faults.every(({ victim, toMs }) => victim !== name || toMs < scene.nowMs - 3_000);
       const fallbackVictims = planned.action === 'change' ? [] : scene.cluster.store.members();
@@ -93,9 +93,9 @@ export class Trial {
       await scene.advanceSeconds(3);
     const truth = {
       faults,
-      earlier,
-      facts: scene.facts.splice(0),
-      electionsMs: scene.cluster.store.electedAtMs
+      earlierReports,
+      observedEvents: scene.observedEvents.splice(0),
+      electionTimesMs: scene.cluster.store.electedAtMs
         .map((ms) => scene.simulation.startMs + ms)
         .filter((ms) => ms > startedAtMs),
       waits: this.#writer.waits.splice(0),
@@ -109,7 +109,7 @@ export class Trial {
    */
   async retold(incidents: readonly Incident[], planted: HistoryBug | undefined): Promise<Incident[]> {
     const { scene } = this;
-    Object.assign(this.#history, await importWith('@kubelab/history-service', planted));
+    Object.assign(this.#historyModule, await importWith('@kubelab/history-service', planted));
     scene.crash('history-0');
     scene.restart('history-0');
     await scene.advanceSeconds(1);
@@ -191,7 +191,7 @@ export class Trial {
 }
 
 function workload(name: string): KubeObject {
-  const { spec, ...deploymentFields } = deployment(name, 1, {});
+  const { spec, ...deploymentFields } = makeDeployment(name, 1, {});
   const matchFields = [
     { key: 'metadata.name', operator: name === 'web' ? 'NotIn' : 'In', values: [safeNode] },
   ];

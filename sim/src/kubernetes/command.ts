@@ -116,13 +116,13 @@ async function shrinkFailure(
   return smallestFailure;
 }
 
-function flagsOf({ minutes }: ClusterCommand): string[] {
+function workerFlagsOf({ minutes }: ClusterCommand): string[] {
   return ['--cluster', ...(minutes === undefined ? [] : ['--minutes', String(minutes)])];
 }
 
 async function runManySeeds(command: ClusterCommand, { print, progress }: Output): Promise<boolean> {
   const { from, seeds: count = seedsDefault, jobs, json } = command;
-  const flags = flagsOf(command);
+  const flags = workerFlagsOf(command);
   let finishedSeeds = 0;
   let virtualMs = 0;
   const { passed, failed, crashed, seconds } = await runSeeds<ClusterRunResult>(
@@ -162,7 +162,7 @@ async function runPlantedBugs(
   for (const planted of bugs) {
     let detectingRun: ClusterRunResult | undefined;
     const { seconds } = await runSeeds<ClusterRunResult>(
-      { from, count, jobs, planted, flags: flagsOf(command) },
+      { from, count, jobs, planted, flags: workerFlagsOf(command) },
       (result) => {
         progress(`${planted}: ${result.seed} `);
         if (result.violation !== undefined) detectingRun = result;

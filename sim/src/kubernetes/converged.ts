@@ -120,10 +120,10 @@ function checkPods(history: History, machines: ReadonlyMap<string, Machine>): st
   const expectedContainers = allPods
     .filter((pod) => !isTerminal(pod))
     .map(({ metadata, spec }) => `${metadata.uid} on ${spec?.nodeName}`);
-  const differ = [...runningContainers].sort().join() !== [...expectedContainers].sort().join();
+  const containersDiffer = [...runningContainers].sort().join() !== [...expectedContainers].sort().join();
   return [
     ...unready.map(({ metadata }) => `pod ${metadata.name} is not ready`),
-    ...(differ ? [`${runningContainers.length} containers run, which are not those of the ${expectedContainers.length} pods`] : []),
+    ...(containersDiffer ? [`${runningContainers.length} containers run, which are not those of the ${expectedContainers.length} pods`] : []),
   ];
 }
 
@@ -219,13 +219,13 @@ function checkOrphanedEndpoints(history: History): string[] {
 
 /** Every namespace must have its default objects. */
 function checkNamespaces(history: History): string[] {
-  const has = (kind: string, name: string, namespace: string) =>
+  const hasObject = (kind: string, name: string, namespace: string) =>
     history.list(kind).some(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
   return history
     .list('Namespace')
     .flatMap(({ metadata: { name } }) => [
-      ...(has('ServiceAccount', 'default', name) ? [] : [`namespace ${name} has no account`]),
-      ...(has('ConfigMap', 'kube-root-ca.crt', name) ? [] : [`namespace ${name} has no root CA`]),
+      ...(hasObject('ServiceAccount', 'default', name) ? [] : [`namespace ${name} has no account`]),
+      ...(hasObject('ConfigMap', 'kube-root-ca.crt', name) ? [] : [`namespace ${name} has no root CA`]),
     ]);
 }
 
@@ -256,7 +256,7 @@ function checkNodes(history: History): string[] {
 }
 
 /** The holder of a component's Lease. */
-export function holderOf(history: History, name: string): string | undefined {
+export function leaseHolderOf(history: History, name: string): string | undefined {
   return (
     history.list<Lease>('Lease').find(({ metadata }) => metadata.name === name)?.spec?.holderIdentity ??
     undefined

@@ -50,7 +50,7 @@ export class History {
   }
 
   /** Watches etcd until the simulation ends, and reconnects after errors. */
-  async follow(world: World, store: Store): Promise<void> {
+  async watchStore(world: World, store: Store): Promise<void> {
     const key = encoder.encode(prefix);
     for (;;) {
       try {

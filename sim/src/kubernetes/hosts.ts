@@ -179,7 +179,7 @@ export class SimulatedCluster {
 
   #createClient(world: World, tls: TlsMaterial, addresses: readonly Address[]): Client {
     const telemetry = silentTelemetry(world, 'client', world.host);
-    this.#options.recorder?.follow(telemetry);
+    this.#options.recorder?.recordTelemetry(telemetry);
     return new Client(connectApiserver({ world, telemetry, links: createLinks() }, { addresses, tls }));
   }
 

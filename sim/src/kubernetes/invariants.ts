@@ -69,7 +69,7 @@ export class ClusterInvariants {
     const object = change.object ?? change.old;
     if (change.object === undefined && change.old?.kind === 'ConfigMap')
       this.#checkGarbageCollection(change, change.old);
-    if (is<Deployment>(object, 'Deployment')) this.#setPodLimit(object, desired(object) + surge(object));
+    if (is<Deployment>(object, 'Deployment')) this.#setPodLimit(object, desiredReplicas(object) + surge(object));
     else if (is<ReplicaSet>(object, 'ReplicaSet')) this.#checkReplicaSet(change, object);
     else if (is<Service>(change.object, 'Service')) this.#checkServiceAddresses(change, change.object);
     else if (is<Pod>(object, 'Pod')) {
@@ -114,13 +114,13 @@ export class ClusterInvariants {
     const siblingSets = this.#dependencies.history
       .list<ReplicaSet>('ReplicaSet')
       .filter((candidate) => ownerOf(candidate) === owner);
-    const desired = siblingSets.reduce((sum, replicaSet) => sum + (replicaSet.spec?.replicas ?? 0), 0);
+    const totalReplicas = siblingSets.reduce((sum, replicaSet) => sum + (replicaSet.spec?.replicas ?? 0), 0);
     const max = this.#podLimit(owner);
-    if (desired > max)
+    if (totalReplicas > max)
       this.#fail(
         'surge',
         change,
-        `the sets of ${set.metadata.ownerReferences?.[0]?.name} ask for ${desired} pods; ${max} are allowed`,
+        `the sets of ${set.metadata.ownerReferences?.[0]?.name} ask for ${totalReplicas} pods; ${max} are allowed`,
       );
   }
 
@@ -185,25 +185,25 @@ export class ClusterInvariants {
       .find(({ spec }) => matchesSelector(spec?.selector, pod.metadata.labels));
     const minAvailable = budget?.spec?.minAvailable;
     if (budget === undefined || typeof minAvailable !== 'number') return;
-    const evicted =
+    const wasEvicted =
       pod.metadata.deletionTimestamp !== undefined &&
       Object.hasOwn(budget.status?.disruptedPods ?? {}, pod.metadata.name);
-    if (!evicted) {
+    if (!wasEvicted) {
       this.#lastInvoluntaryDisruptionMs = nowMs();
       return;
     }
     if (nowMs() - this.#lastInvoluntaryDisruptionMs < staleMs) return;
-    const healthy = history
+    const healthyCount = history
       .list<Pod>('Pod')
       .filter(
         (candidate) =>
           matchesSelector(budget.spec?.selector, candidate.metadata.labels) && isHealthy(candidate),
       ).length;
-    if (healthy < minAvailable)
+    if (healthyCount < minAvailable)
       this.#fail(
         'budget',
         change,
-        `${pod.metadata.name} was evicted: ${healthy} healthy pods are left, of at least ${minAvailable}`,
+        `${pod.metadata.name} was evicted: ${healthyCount} healthy pods are left, of at least ${minAvailable}`,
       );
   }
 
@@ -233,13 +233,13 @@ export class ClusterInvariants {
  * StatefulSet have unique identities.
  */
 export function checkNoDuplicatePods(machines: ReadonlyMap<string, Machine>): Violation | undefined {
-  const holders = new Map<string, string>();
+  const nodeByPod = new Map<string, string>();
   for (const [name, machine] of machines)
     for (const pod of machine.runningSandboxes()) {
       const key = `${pod.namespace}/${pod.name}`;
-      const other = holders.get(key);
+      const other = nodeByPod.get(key);
       if (other !== undefined) return new Violation('identity', `${key} runs on ${other} and on ${name}`);
-      holders.set(key, name);
+      nodeByPod.set(key, name);
     }
   return undefined;
 }
@@ -261,7 +261,7 @@ export function ownerOf(object: KubeObject): string | undefined {
   return object.metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid;
 }
 
-function desired(deployment: Deployment): number {
+function desiredReplicas(deployment: Deployment): number {
   return deployment.spec?.replicas ?? 1;
 }
 
@@ -269,7 +269,7 @@ function surge(deployment: Deployment): number {
   const value = deployment.spec?.strategy?.rollingUpdate?.maxSurge ?? '25%';
   return typeof value === 'number'
     ? value
-    : Math.ceil((Number.parseInt(value, 10) * desired(deployment)) / 100);
+    : Math.ceil((Number.parseInt(value, 10) * desiredReplicas(deployment)) / 100);
 }
 
 function nodePortsOf(service: Service): number[] {

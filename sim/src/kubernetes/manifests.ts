@@ -23,9 +23,9 @@ export function initialObjects(): readonly (readonly [KindInfo, KubeObject])[] {
   return [
     [kindNamed('', 'v1', 'ResourceQuota'), { ...baseObject('v1', 'ResourceQuota', 'all'), spec: { hard } }],
     [kindNamed('storage.k8s.io', 'v1', 'StorageClass'), storageClass()],
-    [deploymentKind, deployment('web', 4, { maxSurge: 1, maxUnavailable: 0 })],
-    [deploymentKind, deployment('api', 6, { maxSurge: '50%', maxUnavailable: '25%' })],
-    [deploymentKind, deployment('guarded', 4, { maxSurge: 1, maxUnavailable: 0 })],
+    [deploymentKind, makeDeployment('web', 4, { maxSurge: 1, maxUnavailable: 0 })],
+    [deploymentKind, makeDeployment('api', 6, { maxSurge: '50%', maxUnavailable: '25%' })],
+    [deploymentKind, makeDeployment('guarded', 4, { maxSurge: 1, maxUnavailable: 0 })],
     [statefulSetKind, statefulSet('db', 3, 'OrderedReady')],
     [statefulSetKind, statefulSet('cache', 3, 'Parallel', { volumeClaimTemplates: [claimTemplate()] })],
     [
@@ -66,7 +66,7 @@ function template(app: string, extraSpec: object = {}, metadata: object = {}) {
   };
 }
 
-export function deployment(
+export function makeDeployment(
   name: string,
   replicas: number,
   rollingUpdate: object,

@@ -7,7 +7,7 @@ import type { ControllerBug } from '../planted/bugs.js';
 import { importWith } from '../planted/load.adapter.js';
 import { SimulationRecorder } from '../recording.js';
 import type { Schedule } from '../shrink.js';
-import { convergenceProblems, holderOf } from './converged.js';
+import { convergenceProblems, leaseHolderOf } from './converged.js';
 import { History } from './history.js';
 import { SimulatedCluster } from './hosts.js';
 import { ClusterInvariants, checkNoDuplicatePods } from './invariants.js';
@@ -79,7 +79,7 @@ class ClusterRun {
   readonly #timeline: string[] = [];
   readonly #faults: readonly ClusterFaultEntry[];
   readonly #actions: readonly Action[];
-  readonly #faultMs: number;
+  readonly #faultPhaseMs: number;
   #violation: Violation | undefined;
   #watchers: readonly Watcher[] = [];
 
@@ -101,8 +101,8 @@ class ClusterRun {
       recorder: this.#recorder,
       fail: (property, message) => this.#fail(new Violation(property, message)),
     });
-    this.#faultMs = (options.minutes ?? faultMinutesDefault) * 60_000;
-    const span = { fromMs: 0, untilMs: this.#faultMs };
+    this.#faultPhaseMs = (options.minutes ?? faultMinutesDefault) * 60_000;
+    const span = { fromMs: 0, untilMs: this.#faultPhaseMs };
     const { faultEveryMsMax } = this.#settings;
     const hosts = { all: hostNames, watchers: watcherHosts };
     const { schedule } = options;
@@ -161,7 +161,7 @@ class ClusterRun {
       fail: (violation) => this.#fail(violation),
     });
     const observer = cluster.store.client('judge');
-    void this.#history.follow(observer.world, observer.store);
+    void this.#history.watchStore(observer.world, observer.store);
     if (!(await this.#runUntil(readyTimeoutMs, () => cluster.isReady())))
       return this.#failTimedOut('ready', readyTimeoutMs, [`not ready: ${cluster.describeUnready()}`]);
     const user = new SimulatedUser({ ...cluster.person('person'), note: (line) => this.#note(line) });
@@ -183,7 +183,7 @@ class ClusterRun {
     for (const { id, atMs, faults } of this.#faults)
       simulation.schedule(atMs, () => injector.startFaults(id, faults));
     for (const action of this.#actions) simulation.schedule(action.atMs, () => user.startAction(action));
-    await this.#runUntil(this.#faultMs, () => false);
+    await this.#runUntil(this.#faultPhaseMs, () => false);
     injector.heal((name) => simulation.isUp(name) || cluster.restart(name));
     return this.#checkConvergence(user);
   }
@@ -218,7 +218,7 @@ class ClusterRun {
     const cluster = this.#cluster;
     const leaseProblems = (['controller-manager', 'scheduler'] as const).flatMap((name) => {
       const activeInstances = [0, 1].map((index) => `${name}-${index}`).filter((host) => cluster.role(host) === 'active');
-      const holder = holderOf(this.#history, `kube-${name}`);
+      const holder = leaseHolderOf(this.#history, `kube-${name}`);
       return activeInstances.length === 1 && activeInstances[0] === holder
         ? []
         : [`the Lease kube-${name} is held by '${holder}', and [${activeInstances}] lead`];
@@ -246,8 +246,8 @@ class ClusterRun {
     if (settled) await promise;
   }
 
-  /** Polls `holds`. Returns true once it holds, and false after a violation or a timeout. */
-  async #runUntil(ms: number, holds: () => boolean): Promise<boolean> {
+  /** Polls `condition`. Returns true once it holds, and false after a violation or a timeout. */
+  async #runUntil(ms: number, condition: () => boolean): Promise<boolean> {
     const simulation = this.#simulation;
     const endMs = simulation.nowMs + ms;
     while (simulation.nowMs < endMs && this.#violation === undefined) {
@@ -261,7 +261,7 @@ class ClusterRun {
       if (violation !== undefined) this.#fail(violation);
       if (simulation.events > eventLimit)
         this.#fail(new Violation('livelock', `more than ${eventsPerSecondMax} events in a second`));
-      if (this.#violation === undefined && holds()) return true;
+      if (this.#violation === undefined && condition()) return true;
     }
     return false;
   }

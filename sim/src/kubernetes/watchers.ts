@@ -41,7 +41,7 @@ export class Watcher {
     for (const kind of watchedKinds) {
       if (kind === undefined) continue;
       const informer = new Informer<KubeObject>(client, kind, { world, log });
-      informer.handle({
+      informer.addHandlers({
         changed: (object) => this.#checkEvent(kind, object, 'changed'),
         deleted: (object) => this.#checkEvent(kind, object, 'deleted'),
       });
@@ -56,8 +56,8 @@ export class Watcher {
     const version = Number(resourceVersion);
     const lastVersion = this.#versions.get(uid) ?? 0;
     // If an object is missing after a relist, the informer reports its deletion with the last known version.
-    const goesBack = eventType === 'changed' ? version <= lastVersion : version < lastVersion;
-    if (goesBack)
+    const isOutOfOrder = eventType === 'changed' ? version <= lastVersion : version < lastVersion;
+    if (isOutOfOrder)
       this.#fail(
         new Violation(
           'watch',

@@ -17,7 +17,7 @@ import {
 import type { Client } from '@kubelab/client';
 import type { Random, World } from '@kubelab/world';
 import {
-  deployment,
+  makeDeployment,
   initialObjects,
   job,
   jobKind,
@@ -30,7 +30,7 @@ import {
 /** How long a failed request is retried. */
 const retryTimeoutMs = 60_000;
 const retryMs = 500;
-const drainMs = 30_000;
+const drainTimeoutMs = 30_000;
 
 /**
  * The workloads that actions scale and roll out. The Deployment `guarded` is excluded, because it is reserved
@@ -221,7 +221,7 @@ export class SimulatedUser {
         });
       });
     await setUnschedulable(true);
-    const deadlineMs = this.#world.clock.monotonicMs() + drainMs;
+    const deadlineMs = this.#world.clock.monotonicMs() + drainTimeoutMs;
     while (this.#world.clock.monotonicMs() < deadlineMs) {
       const podsOnNode = (await this.#listPods()).filter(({ spec, metadata }) => {
         const owner = metadata.ownerReferences?.[0]?.kind;
@@ -259,13 +259,13 @@ export class SimulatedUser {
       // The objects are deleted together with their namespace.
       const metadata = { name };
       await this.#create(namespaceKind, { apiVersion: 'v1', kind: 'Namespace', metadata });
-      await this.#create(deploymentKind, deployment(name, 2, surge, name));
+      await this.#create(deploymentKind, makeDeployment(name, 2, surge, name));
       await this.#create(serviceKind, makeService(name, 'NodePort', {}, name));
       await this.#world.timers.sleep(deleteAfterMs);
       await this.#retry(() => this.#client.for(namespaceKind).delete({ name }));
       return;
     }
-    await this.#create(deploymentKind, deployment(name, 2, surge));
+    await this.#create(deploymentKind, makeDeployment(name, 2, surge));
     await this.#create(serviceKind, makeService(name, 'NodePort'));
     const client = this.#client.for(deploymentKind);
     const owners = [name, 'web'].map((owner) => this.#retry(() => client.get(namespace, owner)));

@@ -70,7 +70,7 @@ export function routedRanges(cluster: ClusterOptions): string[] {
 }
 
 /** Returns the fewest ranges that cover the pods of hollow nodes. Each node has a /24 from 10.128.0.0 on. */
-export function hollowRanges({ hollowNodes }: Pick<ClusterOptions, 'hollowNodes'>): string[] {
+export function hollowPodRanges({ hollowNodes }: Pick<ClusterOptions, 'hollowNodes'>): string[] {
   const ranges: string[] = [];
   for (let firstNode = 0; firstNode < hollowNodes; ) {
     const bits = Math.floor(Math.log2(hollowNodes - firstNode));

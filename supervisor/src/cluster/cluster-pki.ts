@@ -80,8 +80,8 @@ export async function certificateExpiredAt(
   name: string,
 ): Promise<string | null> {
   const path = `${clusterPaths(dataDirectory).pki}/${name}.crt`;
-  const expiryMs = expiryOf(new TextDecoder().decode(await disk.readFile(path)));
-  return expiryMs < clock.nowMs() ? new Date(expiryMs).toISOString() : null;
+  const expiresAtMs = expiryOf(new TextDecoder().decode(await disk.readFile(path)));
+  return expiresAtMs < clock.nowMs() ? new Date(expiresAtMs).toISOString() : null;
 }
 
 export function operatorTls(world: World, pki: string): Promise<TlsMaterial> {

@@ -3,17 +3,17 @@ import { encodeDocument, type World } from '@kubelab/world';
 
 /**
  * Writes each instance's peer file, which lists the addresses of other components, so that a running instance
- * notices added and removed peers. `folderOf` returns an instance's PKI directory, where the file is stored.
+ * notices added and removed peers. `pkiDirectoryOf` returns an instance's PKI directory, where the file is stored.
  */
 export async function writePeerFiles(
   { disk }: Pick<World, 'disk'>,
-  deployment: ClusterLayout,
-  folderOf: (name: string) => string,
-  instances = instancesOf(deployment.topology),
+  layout: ClusterLayout,
+  pkiDirectoryOf: (name: string) => string,
+  instances = instancesOf(layout.topology),
 ): Promise<void> {
   const writes = instances.map((instance) => {
-    const text = encodeDocument(1, { flags: peerFlagsOf(deployment, instance) }, 2);
-    const path = `${folderOf(instance.name)}/${peersFileOf(instance.name)}`;
+    const text = encodeDocument(1, { flags: peerFlagsOf(layout, instance) }, 2);
+    const path = `${pkiDirectoryOf(instance.name)}/${peersFileOf(instance.name)}`;
     return disk.writeFileAtomic(path, text, { mode: 0o644 });
   });
   await Promise.all(writes);

@@ -9,7 +9,7 @@ const pollMs = 20;
 const unresponsiveMsMax = 4_000;
 /** Together, these timeouts stay below the deadline of `supervisor.control`. */
 const restartMsMax = 20_000;
-const exitMsMax = 5_000;
+const exitTimeoutMs = 5_000;
 /** To pause itself, a component first has to start a helper process. */
 const requestMsMax = 12_000;
 /** A component acts up to 100 ms after its response (packages/component, self-control.adapter.ts). */
@@ -136,7 +136,7 @@ class ContainerControl {
     await this.#send(action, wholeNode);
     if (action === 'kill' || action === 'restart')
       this.#target.expectRestart({ counts: action === 'kill' });
-    const untilMs = clock.monotonicMs() + exitMsMax;
+    const untilMs = clock.monotonicMs() + exitTimeoutMs;
     while (this.#target.client.connected && clock.monotonicMs() < untilMs) await timers.sleep(pollMs / 4);
   }
 

@@ -6,7 +6,7 @@ import type { InstanceDriver } from '../control/reconfigure-contract.js';
 import { addContainerCertificates } from './certificates.js';
 import { type ControlDependencies, controlContainers } from './container-control.js';
 import { differOnlyInPhases, type Instances, pickInstances } from './file-topology.js';
-import { distributeKeys, erasureRequestedAtMs, heldFile, requestErasure } from './hand-out.js';
+import { distributeKeys, erasureRequestedAtMs, holdMarkerPath, requestErasure } from './hand-out.js';
 import { markReconfigured } from './set-up-topology.js';
 import type { WatchedContainer, WatchedContainers } from './watched-container.js';
 
@@ -32,7 +32,7 @@ export interface DriverDependencies extends ControlDependencies {
 export function createContainerDriver(dependencies: DriverDependencies): InstanceDriver {
   const { containers, identities } = dependencies;
   const { world } = dependencies.context;
-  const folderOf = (name: string) => `${identities}/${name}`;
+  const keyVolumeOf = (name: string) => `${identities}/${name}`;
   const applyAction = (container: WatchedContainer, action: ControlAction) =>
     controlContainers(
       dependencies,
@@ -46,7 +46,7 @@ export function createContainerDriver(dependencies: DriverDependencies): Instanc
    */
   const checkReadyOrRestart = async (container: WatchedContainer) => {
     const { state, needsDocker, startTime, ready } = await container.status();
-    const requestedAtMs = await erasureRequestedAtMs(world, folderOf(container.spec.name));
+    const requestedAtMs = await erasureRequestedAtMs(world, keyVolumeOf(container.spec.name));
     if (requestedAtMs === undefined || needsDocker !== undefined) return ready;
     if (state !== 'stopped' && !(Date.parse(startTime ?? '') < requestedAtMs)) return ready;
     await applyAction(container, 'restart');
@@ -54,14 +54,14 @@ export function createContainerDriver(dependencies: DriverDependencies): Instanc
   };
   return {
     apply: async (cluster) =>
-      containers.follow(components(await storeChange(dependencies, cluster, pickInstances(cluster)))),
+      containers.setSpecs(components(await storeChange(dependencies, cluster, pickInstances(cluster)))),
     isReady: async (name) => {
       const container = containers.find(name);
       return container !== undefined && checkReadyOrRestart(container);
     },
     stop: async (name) => {
-      if (!(await world.disk.exists(folderOf(name)))) return;
-      await world.disk.writeFileAtomic(heldFile(folderOf(name)), '');
+      if (!(await world.disk.exists(keyVolumeOf(name)))) return;
+      await world.disk.writeFileAtomic(holdMarkerPath(keyVolumeOf(name)), '');
       const container = containers.find(name);
       if (container === undefined) return;
       const { state, needsDocker, certificateExpired } = await container.status();
@@ -70,10 +70,10 @@ export function createContainerDriver(dependencies: DriverDependencies): Instanc
       await applyAction(container, certificateExpired === null ? 'stop' : 'renew');
     },
     erase: async (name) => {
-      if (await world.disk.exists(folderOf(name))) await requestErasure(world, folderOf(name));
+      if (await world.disk.exists(keyVolumeOf(name))) await requestErasure(world, keyVolumeOf(name));
     },
     start: async (name) => {
-      await world.disk.remove(heldFile(folderOf(name)));
+      await world.disk.remove(holdMarkerPath(keyVolumeOf(name)));
       const container = containers.find(name);
       if (container !== undefined) await checkReadyOrRestart(container);
     },
@@ -83,14 +83,14 @@ export function createContainerDriver(dependencies: DriverDependencies): Instanc
 /** Writes only `change` to cluster.json, because set-up may have changed other options meanwhile. */
 export async function storeChange(
   { context, net, identities }: Pick<DriverDependencies, 'context' | 'net' | 'identities'>,
-  fallback: ClusterOptions,
+  fallbackCluster: ClusterOptions,
   change: Instances | Pick<ClusterOptions, 'kubernetesVersion'>,
 ): Promise<ClusterOptions> {
   const { world } = context;
-  const { dataDirectory } = fallback;
+  const { dataDirectory } = fallbackCluster;
   const lock = await world.disk.lock(dataDirectory, { holder: 'the supervisor', waitMs: lockMs });
   try {
-    const stored = (await readCluster(world, dataDirectory)) ?? fallback;
+    const stored = (await readCluster(world, dataDirectory)) ?? fallbackCluster;
     const cluster = { ...stored, ...change };
     const topology = topologyOf(cluster);
     if (!differOnlyInPhases(stored, cluster)) await markReconfigured(world, dataDirectory);

@@ -1,4 +1,4 @@
-import { failureOf, type Telemetry } from '@kubelab/telemetry';
+import { failureCauseOf, type Telemetry } from '@kubelab/telemetry';
 import { serveWire, WireError } from '@kubelab/wire';
 import type { Address } from '@kubelab/world';
 import type { ComponentSpec } from '../cluster/topology.js';
@@ -19,7 +19,7 @@ export interface ContainerSupervisorOptions
   /** The API URL for kubectl. */
   readonly api: string;
   /** Whether a running container has lost its fixed IP address. Default: always false. */
-  readonly hasMoved?: (name: string) => Promise<boolean>;
+  readonly hasAddressChanged?: (name: string) => Promise<boolean>;
   /** Whether Compose may have no container for a component yet. Default: always false. */
   readonly lacksContainer?: (name: string) => boolean;
   /** If omitted, components cannot be added or removed. */
@@ -87,7 +87,7 @@ export async function startContainerSupervisor(
  */
 function recordStart({ tracer, instance }: Telemetry): void {
   const started = { kind: 'component.started', subject: `component/${instance}` } as const;
-  tracer.recordStep({ ...started, text: 'starts', causes: [{ ...failureOf(instance), inferred: true }] });
+  tracer.recordStep({ ...started, text: 'starts', causes: [{ ...failureCauseOf(instance), inferred: true }] });
   tracer.recordStep({ kind: 'component.ready', subject: started.subject, text: 'is ready', causes: [started] });
 }
 
@@ -106,7 +106,7 @@ async function recordStop({ world, telemetry }: ContainerSupervisorOptions['cont
 async function queryClusterStatus(
   containers: readonly WatchedContainer[],
   api: string,
-  { hasMoved, lacksContainer }: ContainerSupervisorOptions,
+  { hasAddressChanged, lacksContainer }: ContainerSupervisorOptions,
 ): Promise<ClusterStatus> {
   const componentNames = containers.map(({ spec }) => spec.name);
   const statusOf = async (container: WatchedContainer): Promise<ComponentStatus> => {
@@ -114,7 +114,7 @@ async function queryClusterStatus(
     if (status.needsDocker !== undefined && lacksContainer?.(status.name))
       return { ...status, needsDocker: unfinishedChange };
     const isRunning = status.state === 'running' || status.state === 'starting';
-    if (!isRunning || !(await hasMoved?.(status.name))) return status;
+    if (!isRunning || !(await hasAddressChanged?.(status.name))) return status;
     return { ...status, ready: false, needsDocker: movedAdvice(status.name, componentNames) };
   };
   const components = await Promise.all(containers.map(statusOf));

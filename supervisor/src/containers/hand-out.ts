@@ -14,7 +14,7 @@ import { writePeerFiles } from '../cluster/peer-files.js';
 import { copyKeys, identityFiles } from './identities.js';
 import { writePrometheusTargets } from './prometheus-targets.js';
 
-export const heldFile = (folder: string): string => `${folder}/held`;
+export const holdMarkerPath = (folder: string): string => `${folder}/held`;
 const eraseMarkerPath = (folder: string) => `${folder}/erase`;
 
 export async function requestErasure({ disk, clock }: World, folder: string): Promise<void> {
@@ -39,22 +39,22 @@ export async function distributeKeys(
   const { disk } = world;
   const mounted = await disk.list(identities);
   const filesByIdentity = identityFiles(topology);
-  const folderOf = (name: string) => `${identities}/${name}`;
+  const volumePathOf = (name: string) => `${identities}/${name}`;
   const syncVolume = async (name: string) => {
-    const folder = folderOf(name);
+    const folder = volumePathOf(name);
     const requiredFiles = filesByIdentity.get(name);
-    if (requiredFiles === undefined) return parseInstanceName(name) && emptyVolume(world, folder, name);
+    if (requiredFiles === undefined) return parseInstanceName(name) && clearVolume(world, folder, name);
     const phase = topology.own?.[name]?.phase;
     if (phase === undefined)
-      await Promise.all([disk.remove(eraseMarkerPath(folder)), disk.remove(heldFile(folder))]);
+      await Promise.all([disk.remove(eraseMarkerPath(folder)), disk.remove(holdMarkerPath(folder))]);
     if (phase === 'joining' && !(await disk.exists(`${folder}/${name}.crt`)))
       await prepareNewInstance(world, folder, name);
     await copyKeys(world, requiredFiles, { from: pki, to: folder });
   };
   await Promise.all(mounted.map(syncVolume));
   const mountedInstances = instancesOf(topology).filter(({ name }) => mounted.includes(name));
-  await writePeerFiles(world, composeDeployment(topology), folderOf, mountedInstances);
-  if (mounted.includes('prometheus')) await writePrometheusTargets(world, folderOf('prometheus'), topology);
+  await writePeerFiles(world, composeDeployment(topology), volumePathOf, mountedInstances);
+  if (mounted.includes('prometheus')) await writePrometheusTargets(world, volumePathOf('prometheus'), topology);
 }
 
 async function prepareNewInstance(world: World, folder: string, name: string): Promise<void> {
@@ -62,10 +62,10 @@ async function prepareNewInstance(world: World, folder: string, name: string): P
   await requestErasure(world, folder);
   // A new member must not start until it has been added to the etcd membership.
   if (parseInstanceName(name)?.description.kind === 'etcd-raft')
-    await world.disk.writeFileAtomic(heldFile(folder), '');
+    await world.disk.writeFileAtomic(holdMarkerPath(folder), '');
 }
 
-async function emptyVolume({ disk }: World, folder: string, name: string): Promise<void> {
+async function clearVolume({ disk }: World, folder: string, name: string): Promise<void> {
   await disk.remove(`${folder}/${peersFileOf(name)}`);
   for (const file of await disk.list(folder)) await disk.remove(`${folder}/${file}`);
 }

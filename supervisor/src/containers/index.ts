@@ -14,7 +14,7 @@ export {
 } from './file-topology.js';
 export { distributeKeys } from './hand-out.js';
 export { copyKeys, identityFiles } from './identities.js';
-export { hasMoved } from './moved.adapter.js';
+export { hasAddressChanged } from './moved.adapter.js';
 export { prometheusJobs, type TargetGroup, targetsByJob } from './prometheus-targets.js';
 export { chooseInstances, fileTopologyPath, isReconfigured } from './set-up-topology.js';
 export {

@@ -7,7 +7,7 @@ import { containerAddress, fixedIp } from '../cluster/container-deployment.js';
  * Returns whether a component's container has a different IP address from the one in docker-compose.yml, as
  * after a `docker network connect` without `--ip`. Returns false if the container's name does not resolve.
  */
-export async function hasMoved(net: string, name: string): Promise<boolean> {
+export async function hasAddressChanged(net: string, name: string): Promise<boolean> {
   const instance = parseInstanceName(name);
   if (instance === undefined) return false;
   // dns.promises would bypass installContainerNameLookup().

@@ -169,7 +169,7 @@ export class WatchedContainers {
   }
 
   /** Watches exactly these components from now on. */
-  async follow(specs: readonly ComponentSpec[]): Promise<void> {
+  async setSpecs(specs: readonly ComponentSpec[]): Promise<void> {
     const previousContainers = this.#containers;
     this.#containers = specs.map((spec) => this.find(spec.name) ?? this.#watch(spec));
     await Promise.all(

@@ -10,7 +10,7 @@ import { supervisorIsDown } from './docker-advice.js';
 import { describeOverload, LoadAwareDeadline } from './overload.js';
 import type { Change, ChangeProgress } from './reconfigure-contract.js';
 
-const deadlineMs = 15_000;
+const defaultTimeoutMs = 15_000;
 /** Before it accepts a change, the supervisor may wait 30 s for a list of pods. */
 const reconfigureMs = 45_000;
 /**
@@ -147,14 +147,14 @@ export function connectSupervisor(
     status: () => requestStatus(supervisorMethods.status, {}),
     progress: (ready) => requestStatus(supervisorMethods.progress, { ready }),
     control: async (request) => {
-      const head = await call(supervisorMethods.control, request, deadlineMs);
+      const head = await call(supervisorMethods.control, request, defaultTimeoutMs);
       const states = stringsIn(head, 'states');
       return stringsIn(head, 'names').map((name, at) => ({ name, before: states[at] ?? '' }));
     },
     reshape: async (change) =>
       stringsIn(await call(supervisorMethods.reshape, change, reconfigureMs), 'names'),
     changeProgress: async (name) => {
-      const head = await call(supervisorMethods.changeProgress, { name }, deadlineMs);
+      const head = await call(supervisorMethods.changeProgress, { name }, defaultTimeoutMs);
       const { done, waitsFor } = isRecord(head) ? head : {};
       const reason = typeof waitsFor === 'string' ? { waitsFor } : {};
       return { name, steps: stringsIn(head, 'steps'), done: done === true, ...reason };

@@ -1,4 +1,4 @@
-import { failureOf, type StepCause, type Tracer } from '@kubelab/telemetry';
+import { failureCauseOf, type StepCause, type Tracer } from '@kubelab/telemetry';
 import type { Identity } from '@kubelab/world';
 import type { ControlAction } from './contract.js';
 
@@ -36,7 +36,7 @@ export function recordCommand(tracer: Tracer, { action, targets, wholeNode, call
   const withPods = wholeNode && (action === 'kill' || action === 'stop' || action === 'pause');
   const targetList = [...targets, ...(withPods ? ['the pods'] : [])].join(', ').replace(/, ([^,]*)$/, ' and $1');
   const causeOf = (name: string): StepCause =>
-    isFault && !isHealing ? { kind: 'fault.injected', subject: `process/${name}` } : failureOf(name);
+    isFault && !isHealing ? { kind: 'fault.injected', subject: `process/${name}` } : failureCauseOf(name);
   tracer.recordStep({
     kind: isHealing ? 'command.mended' : 'command.given',
     subject: `command/${action}`,

@@ -72,7 +72,7 @@ export interface Reconfiguration {
   /** Starts an instance that an unfinished topology change keeps stopped. */
   startInstance(name: string): Promise<void>;
   /** Adds the unfinished changes to a status. */
-  describe(status: ClusterStatus): ClusterStatus;
+  withPendingChanges(status: ClusterStatus): ClusterStatus;
 }
 
 /** The components of a cluster, as processes or in containers. The supervisor's wire service acts on them. */

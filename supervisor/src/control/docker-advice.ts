@@ -60,14 +60,14 @@ export function mergeDockerAdvice<Component extends Pick<ComponentStatus, 'name'
   components: readonly Component[],
 ): Component[] {
   const componentNames = components.map(({ name }) => name);
-  const down = components.flatMap(({ name, needsDocker }) =>
+  const downComponents = components.flatMap(({ name, needsDocker }) =>
     (['gone', 'ended'] as const)
       .filter((cause) => needsDocker === dockerAdvice(name, cause, componentNames))
       .map((silence) => ({ name, silence })),
   );
   return components.map((component) =>
-    down.some(({ name }) => name === component.name)
-      ? { ...component, needsDocker: downAdvice(down, componentNames) }
+    downComponents.some(({ name }) => name === component.name)
+      ? { ...component, needsDocker: downAdvice(downComponents, componentNames) }
       : component,
   );
 }
@@ -76,9 +76,9 @@ export function mergeDockerAdvice<Component extends Pick<ComponentStatus, 'name'
  * From the network, stopped, removed and disconnected containers look the same. Recreating repairs all of
  * them, but discards their Docker logs, so `startAdvice` comes first if it can work.
  */
-function downAdvice(down: readonly DownComponent[], componentNames: readonly string[]): string {
+function downAdvice(downComponents: readonly DownComponent[], componentNames: readonly string[]): string {
   const containers = unique(
-    down.map(({ name, silence }) => (silence === 'gone' ? (machineNameOf(name) ?? name) : name)),
+    downComponents.map(({ name, silence }) => (silence === 'gone' ? (machineNameOf(name) ?? name) : name)),
   );
   const isOne = containers.length === 1;
   const problem = `the ${isOne ? 'container' : 'containers'} ${containers.join(', ')} ${isOne ? 'is' : 'are'} not running`;
@@ -91,8 +91,8 @@ function downAdvice(down: readonly DownComponent[], componentNames: readonly str
   if (emptyMachines.length > 0)
     return `${problem}. If ${emptyMachines.join(' or ')} was recreated, its components must be recreated too. Run '${recreate}'`;
   const startAdvice = `'docker compose start ${containers.join(' ')}' starts ${isOne ? 'it' : 'them'}`;
-  const exited = down.filter(({ silence }) => silence === 'ended').map(({ name }) => name);
-  const logs = exited.length === 0 ? '' : `, and 'docker compose logs ${exited.join(' ')}' shows errors`;
+  const exitedNames = downComponents.filter(({ silence }) => silence === 'ended').map(({ name }) => name);
+  const logs = exitedNames.length === 0 ? '' : `, and 'docker compose logs ${exitedNames.join(' ')}' shows errors`;
   return `${problem}: ${startAdvice}${logs}. If a container was removed or has lost its network, run '${recreate}'`;
 }
 

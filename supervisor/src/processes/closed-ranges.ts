@@ -1,6 +1,6 @@
 import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
-import { hollowRanges, networkOf, routedRanges, subnetOf } from '../cluster/addresses.js';
+import { hollowPodRanges, networkOf, routedRanges, subnetOf } from '../cluster/addresses.js';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 
 /**
@@ -19,7 +19,7 @@ const searchPath = ['/usr/sbin', '/sbin', '/usr/bin', '/bin'];
 export async function blockRanges(world: World, cluster: ClusterOptions): Promise<void> {
   for (const range of await rangesOf(world, cluster))
     await runIp(world, cluster, ['route', 'replace', ...routeOf(cluster, range)]);
-  await blockForPods(world, cluster, hollowRanges(cluster));
+  await blockForPods(world, cluster, hollowPodRanges(cluster));
 }
 
 /** Undoes `blockRanges`. Call it after all components and pods have exited. Idempotent. */

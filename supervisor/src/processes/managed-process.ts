@@ -9,7 +9,7 @@ import { backoffResetMs, recordDataLoss, recordExit, recordRestart, restartDelay
 const errorBytesMax = 2_000;
 /** Limit of the file with the error output of a running process. A larger file is emptied. */
 const errorFileBytesMax = 1 << 20;
-const errorFileCheckMs = 30_000;
+const errorFileCheckIntervalMs = 30_000;
 
 export interface ProcessHost {
   readonly world: World;
@@ -35,7 +35,7 @@ export class ManagedProcess {
    * The number of exits since the process last ran for at least `backoffResetMs`. `kubelab up` uses this
    * count to detect a component that cannot start.
    */
-  exitsInARow = 0;
+  consecutiveExits = 0;
   lastError: string | undefined;
   /** The role that the process reported when it was ready. Undefined until then. */
   readyRole: string | undefined;
@@ -45,7 +45,7 @@ export class ManagedProcess {
   #paused = false;
   #stayDown = true;
   #restartTimer: Timer | undefined;
-  #errorFileCheck: Timer | undefined;
+  #errorFileTimer: Timer | undefined;
   #starting: Promise<void> | undefined;
 
   constructor(host: ProcessHost, spec: ComponentSpec) {
@@ -157,7 +157,7 @@ export class ManagedProcess {
     this.#child = child;
     this.#paused = false;
     this.#startedAtMs = world.clock.monotonicMs();
-    this.#errorFileCheck = world.timers.setInterval(() => void this.#limitErrorFileSize(), errorFileCheckMs);
+    this.#errorFileTimer = world.timers.setInterval(() => void this.#limitErrorFileSize(), errorFileCheckIntervalMs);
     this.#host.log.info({ name: this.spec.name, pid: child.pid }, 'component started');
     void child.exited.then((exit) => this.#onExit(exit));
   }
@@ -170,18 +170,18 @@ export class ManagedProcess {
     this.#child = undefined;
     this.readyRole = undefined;
     this.#paused = false;
-    this.#errorFileCheck?.cancel();
+    this.#errorFileTimer?.cancel();
     // A manual restart calls start() while the output is being read, which resets `#stayDown`.
     const wasStopped = this.#stayDown;
-    const error = await this.#readError();
-    if (error !== undefined) this.lastError = error;
-    if (this.spec.kind === 'etcd-raft') recordDataLoss(tracer, name, error);
+    const errorOutput = await this.#readError();
+    if (errorOutput !== undefined) this.lastError = errorOutput;
+    if (this.spec.kind === 'etcd-raft') recordDataLoss(tracer, name, errorOutput);
     this.#host.onChange?.();
-    log.info({ name, exitCode: exit.exitCode, signal: exit.signal, output: error }, 'component exited');
+    log.info({ name, exitCode: exit.exitCode, signal: exit.signal, output: errorOutput }, 'component exited');
     if (wasStopped || this.#stayDown) return;
     const steady = world.clock.monotonicMs() - this.#startedAtMs >= backoffResetMs;
-    this.exitsInARow = steady ? 1 : this.exitsInARow + 1;
-    const delayMs = restartDelayMs(this.exitsInARow);
+    this.consecutiveExits = steady ? 1 : this.consecutiveExits + 1;
+    const delayMs = restartDelayMs(this.consecutiveExits);
     this.#restartTimer = world.timers.setTimeout(() => {
       this.restarts += 1;
       // Records no restart if `kubelab restart` has already started the process.

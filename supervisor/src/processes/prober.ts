@@ -11,7 +11,7 @@ import type { ManagedProcess } from './managed-process.js';
 export interface Prober {
   queryStatus(managed: ManagedProcess): Promise<ComponentStatus>;
   /** Closes the connection to a component that was removed. */
-  forget(name: string): void;
+  disconnect(name: string): void;
   close(): void;
 }
 
@@ -35,13 +35,13 @@ export function createProber(
           ? await queryComponentStatus(context.world, spec, getClient(spec))
           : statusFrom(spec, undefined);
       // An expired certificate would explain why the component does not respond.
-      const expired =
+      const expiredAt =
         reported.state === 'unresponsive'
           ? await certificateExpiredAt(context.world, cluster, spec.name)
           : null;
-      return { ...withProcessState(managed, reported), certificateExpired: expired };
+      return { ...withProcessState(managed, reported), certificateExpired: expiredAt };
     },
-    forget: (name) => {
+    disconnect: (name) => {
       void clients.get(name)?.close();
       clients.delete(name);
     },

@@ -70,7 +70,7 @@ export class Processes implements InstanceDriver {
     this.#syncSpecs(components(cluster));
     for (const managed of previousProcesses.filter(({ spec }) => !this.#processesByName.has(spec.name))) {
       await managed.stop(stopGraceMs);
-      this.#prober.forget(managed.spec.name);
+      this.#prober.disconnect(managed.spec.name);
     }
     this.#reconfigured(cluster);
   }

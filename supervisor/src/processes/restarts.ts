@@ -1,29 +1,29 @@
 // The restart backoff of components, and the trace steps that record exits and restarts for incident reports.
 
 import { dataLossStep } from '@kubelab/etcd-raft/roles';
-import { failureOf, formatSeconds, type Tracer } from '@kubelab/telemetry';
+import { failureCauseOf, formatSeconds, type Tracer } from '@kubelab/telemetry';
 
 const restartDelayMinMs = 250;
 const restartDelayMaxMs = 10_000;
 /** After a process has run for this long, its count of consecutive exits is reset. */
 export const backoffResetMs = 10_000;
 
-export function restartDelayMs(exitsInARow: number): number {
-  return Math.min(restartDelayMaxMs, restartDelayMinMs * 2 ** (exitsInARow - 1));
+export function restartDelayMs(consecutiveExits: number): number {
+  return Math.min(restartDelayMaxMs, restartDelayMinMs * 2 ** (consecutiveExits - 1));
 }
 
 /** `exitReason` is `by SIGKILL` or `with exit code 1`. */
 export function recordExit(tracer: Tracer | undefined, name: string, exitReason: string): void {
   const text = `sees that the process of ${name} terminated ${exitReason}`;
-  tracer?.recordStep({ kind: 'component.exited', subject: `component/${name}`, text, causes: [failureOf(name)] });
+  tracer?.recordStep({ kind: 'component.exited', subject: `component/${name}`, text, causes: [failureCauseOf(name)] });
 }
 
 /**
  * Records data loss on behalf of an etcd member, which exits too early to report it to the history service.
  * Such a member's error message recommends `kubelab replace`.
  */
-export function recordDataLoss(tracer: Tracer | undefined, name: string, error: string | undefined): void {
-  if (error?.includes("'kubelab replace ")) tracer?.recordStep(dataLossStep(name, 'component.exited'));
+export function recordDataLoss(tracer: Tracer | undefined, name: string, errorOutput: string | undefined): void {
+  if (errorOutput?.includes("'kubelab replace ")) tracer?.recordStep(dataLossStep(name, 'component.exited'));
 }
 
 export function recordRestart(tracer: Tracer | undefined, name: string, delayMs: number): void {

@@ -119,7 +119,7 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     services: [service],
   });
   await processes.startAll();
-  const nextStatus = async (ready: number) => reconfigurer.describe(await progress.nextStatus(ready));
+  const nextStatus = async (ready: number) => reconfigurer.withPendingChanges(await progress.nextStatus(ready));
   return { address: server.address, progress: nextStatus, shutdown, done };
 }
 

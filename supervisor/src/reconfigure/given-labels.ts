@@ -25,13 +25,13 @@ export function labelsAndTaintsPatch(
     ({ key, effect }) => ![...previousKeys, ...managedKeys].includes(`${key}:${effect}`),
   );
   // Keys with a colon are taints (`KEY:EFFECT`). In a merge patch, null deletes a label.
-  const dropped = Object.fromEntries(
+  const labelDeletions = Object.fromEntries(
     previousKeys.filter((key) => !key.includes(':')).map((key) => [key, null]),
   );
   return {
     metadata: {
       resourceVersion: metadata.resourceVersion,
-      labels: { ...dropped, ...labels },
+      labels: { ...labelDeletions, ...labels },
       annotations: { [managedKeysAnnotation]: managedKeys.length === 0 ? null : managedKeys.join(',') },
     },
     spec: { taints: [...(otherTaints ?? []), ...taints] },

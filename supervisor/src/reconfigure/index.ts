@@ -3,7 +3,7 @@ export { connectMembers, type StoreMembers } from './members.js';
 export { type Reconfigurer, startReconfigurer } from './reconfigurer.js';
 export {
   beginChange,
-  finish,
+  completePhase,
   instanceNumbers,
   namesIn,
   resizedNumbers,

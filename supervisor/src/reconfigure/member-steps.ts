@@ -9,13 +9,13 @@ import type { Step, StepDependencies } from './step.js';
 export function quorumProblem(members: readonly StoreMember[], name: string): string | undefined {
   if (members.find((member) => member.name === name)?.isLearner !== false) return undefined;
   const otherVoters = members.filter((member) => !member.isLearner && member.name !== name);
-  const down = otherVoters.filter(({ isHealthy }) => !isHealthy).map((member) => member.name);
+  const downNames = otherVoters.filter(({ isHealthy }) => !isHealthy).map((member) => member.name);
   const quorum = Math.floor(otherVoters.length / 2) + 1;
-  if (otherVoters.length - down.length >= quorum) return undefined;
+  if (otherVoters.length - downNames.length >= quorum) return undefined;
   if (otherVoters.length === 0) return `${name} is the only voting etcd member`;
   return (
     `without ${name} etcd would lose quorum: it would need ${quorum} of ${otherVoters.length} members, ` +
-    `and ${down.join(' and ')} ${down.length === 1 ? 'is' : 'are'} down. Start or remove ${down[0]} first`
+    `and ${downNames.join(' and ')} ${downNames.length === 1 ? 'is' : 'are'} down. Start or remove ${downNames[0]} first`
   );
 }
 

@@ -18,7 +18,7 @@ import type { Step, StepDependencies } from './step.js';
 
 const namesShownMax = 5;
 /** With force, pods get at most the default grace period. */
-const forcedDrainMs = 30_000;
+const forcedDrainTimeoutMs = 30_000;
 
 const controllerKindOf = ({ metadata }: Pod) =>
   metadata.ownerReferences?.find((owner) => owner.controller)?.kind;
@@ -98,12 +98,12 @@ export function labelNode(dependencies: StepDependencies): Step {
 }
 
 /** Like `kubectl drain --ignore-daemonsets --delete-emptydir-data`. With force, pods are deleted instead. */
-export function drain(dependencies: StepDependencies): Step {
+export function drainStep(dependencies: StepDependencies): Step {
   const { name, machinery } = dependencies;
   const { clock } = dependencies.context.world;
-  let giveUpMs = Number.POSITIVE_INFINITY;
+  let giveUpAtMs = Number.POSITIVE_INFINITY;
   const evictAll = async (client: Client) => {
-    if (dependencies.isForced()) giveUpMs = Math.min(giveUpMs, clock.monotonicMs() + forcedDrainMs);
+    if (dependencies.isForced()) giveUpAtMs = Math.min(giveUpAtMs, clock.monotonicMs() + forcedDrainTimeoutMs);
     const cordonPatch = { spec: { unschedulable: true } };
     await client.for<Node>(nodeKind).patch({ name }, 'merge', cordonPatch).catch(ignoreNotFound);
     const pods = (await podsOn(client, name)).filter((pod) => !staysOnNode(pod));
@@ -118,7 +118,7 @@ export function drain(dependencies: StepDependencies): Step {
     // Waits until pods have terminated, not until they are gone, which finalizers can delay. Does not wait if
     // the kubelet is down, because no pod would be reported as terminated.
     const terminating = pods.filter((pod) => !isFinished(pod));
-    if (terminating.length === 0 || clock.monotonicMs() > giveUpMs || !(await machinery.isReady(name)))
+    if (terminating.length === 0 || clock.monotonicMs() > giveUpAtMs || !(await machinery.isReady(name)))
       return undefined;
     return `pods are terminating: ${formatNames(terminating.map(keyOf))}`;
   };
@@ -140,7 +140,7 @@ async function evict(client: Client, pod: Pod): Promise<string | undefined> {
 }
 
 /** The node's processes have exited, so its remaining pods are deleted without a grace period. */
-export function deleteNode(dependencies: StepDependencies): Step {
+export function deleteNodeStep(dependencies: StepDependencies): Step {
   const { name } = dependencies;
   const deleteNodeAndPods = async (client: Client) => {
     await client.for(nodeKind).delete({ name }).catch(ignoreNotFound);
@@ -157,7 +157,7 @@ export function deleteNode(dependencies: StepDependencies): Step {
  * Deletes a node's data. Local volumes are deleted only with --force, because `up --config` removes nodes
  * without warning about data loss.
  */
-export function eraseNode(dependencies: StepDependencies): Step {
+export function eraseNodeStep(dependencies: StepDependencies): Step {
   const { name, machinery } = dependencies;
   const run = async () => {
     const volumes = dependencies.deletesVolumes()

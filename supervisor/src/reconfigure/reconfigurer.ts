@@ -6,7 +6,7 @@ import type { ClusterOptions } from '../cluster/cluster-options.js';
 import type { ClusterStatus, Reconfiguration } from '../control/contract.js';
 import type { Change, ChangeProgress, InstanceDriver } from '../control/reconfigure-contract.js';
 import type { StepDependencies } from './step.js';
-import { beginChange, finish } from './topology.js';
+import { beginChange, completePhase } from './topology.js';
 
 const retryMinMs = 100;
 const retryMaxMs = 1_000;
@@ -29,7 +29,7 @@ export class Reconfigurer implements Reconfiguration {
    */
   readonly #progress = new Map<string, ChangeProgress>();
   readonly #working = new Set<string>();
-  readonly #forced = new Map<string, { readonly deletesVolumes: boolean }>();
+  readonly #forcedRemovals = new Map<string, { readonly deletesVolumes: boolean }>();
   readonly #serializeWrite = createSerialQueue();
   /** Serializes membership steps, so that nothing changes between a step's quorum check and its change. */
   readonly #serializeMemberStep = createSerialQueue();
@@ -57,7 +57,7 @@ export class Reconfigurer implements Reconfiguration {
         // belong to an earlier node, so they are not deleted.
         const deletesVolumes = this.#phaseOf(name) !== 'joining';
         await this.#saveTopology(cluster);
-        if (change.action === 'remove' && change.force) this.#forced.set(change.name, { deletesVolumes });
+        if (change.action === 'remove' && change.force) this.#forcedRemovals.set(change.name, { deletesVolumes });
         this.#startPendingChanges();
         return names;
       });
@@ -81,7 +81,7 @@ export class Reconfigurer implements Reconfiguration {
     return lastProgress === undefined || (lastProgress.done && !done) ? { name, steps: [], done } : lastProgress;
   }
 
-  describe(status: ClusterStatus): ClusterStatus {
+  withPendingChanges(status: ClusterStatus): ClusterStatus {
     const components = status.components.map((component) => {
       const { phase, program } = this.#cluster.own?.[component.name] ?? {};
       const { steps, waitsFor } = this.progress(component.name);
@@ -110,8 +110,8 @@ export class Reconfigurer implements Reconfiguration {
 
   #dependenciesOf(name: string): StepDependencies {
     const { context, tls, machinery } = this.#options;
-    const isForced = () => this.#forced.has(name);
-    const deletesVolumes = () => this.#forced.get(name)?.deletesVolumes === true;
+    const isForced = () => this.#forcedRemovals.has(name);
+    const deletesVolumes = () => this.#forcedRemovals.get(name)?.deletesVolumes === true;
     return { name, context, tls, machinery, isForced, deletesVolumes, cluster: () => this.#cluster };
   }
 
@@ -145,14 +145,14 @@ export class Reconfigurer implements Reconfiguration {
       }
       const finishPhase = () =>
         this.#serializeWrite(async () => {
-          if (isPhaseCurrent()) await this.#saveTopology(finish(this.#cluster, name));
+          if (isPhaseCurrent()) await this.#saveTopology(completePhase(this.#cluster, name));
           return undefined;
         });
       await this.#retryUntilDone(finishPhase, isPhaseCurrent, reportProgress);
     }
     this.#progress.set(name, { name, steps: startedSteps, done: !this.#isStopped });
     this.#working.delete(name);
-    this.#forced.delete(name);
+    this.#forcedRemovals.delete(name);
   }
 
   async #retryUntilDone(

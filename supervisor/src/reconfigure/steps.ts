@@ -3,7 +3,7 @@ import { components } from '../cluster/topology.js';
 import { recordCommand } from '../control/command-steps.js';
 import type { Change } from '../control/reconfigure-contract.js';
 import { addLearnerStep, leaveStore, promote, refuseMemberChange } from './member-steps.js';
-import { deleteNode, drain, eraseNode, labelNode, refuseNodeRemoval } from './node-steps.js';
+import { deleteNodeStep, drainStep, eraseNodeStep, labelNode, refuseNodeRemoval } from './node-steps.js';
 import type { Step, StepDependencies } from './step.js';
 
 /** Time for clients to reread their peers files before a member or an apiserver is stopped. */
@@ -41,9 +41,9 @@ export function stepsOf(
   }
   const stopStep = stop(dependencies, phase === 'replacing' ? 'replace' : 'remove');
   if (kind === 'etcd-raft')
-    return [notifyClients(dependencies), leaveStore(dependencies), stopStep, erase(dependencies)];
+    return [notifyClients(dependencies), leaveStore(dependencies), stopStep, createEraseStep(dependencies)];
   if (kind === 'kubelet')
-    return [drain(dependencies), stopStep, deleteNode(dependencies), eraseNode(dependencies)];
+    return [drainStep(dependencies), stopStep, deleteNodeStep(dependencies), eraseNodeStep(dependencies)];
   return kind === 'apiserver' ? [notifyClients(dependencies), stopStep] : [stopStep];
 }
 
@@ -91,6 +91,6 @@ function stop(dependencies: StepDependencies, action: 'remove' | 'replace'): Ste
   };
 }
 
-function erase({ name, machinery }: StepDependencies): Step {
+function createEraseStep({ name, machinery }: StepDependencies): Step {
   return { text: `delete the data of ${name}`, run: () => machinery.erase(name).then(() => undefined) };
 }

@@ -143,8 +143,8 @@ function beginAddition(cluster: ClusterOptions, kind: string, settings: Instance
     throw new UsageError(`a cluster can have at most ${scaling.max} ${scaling.displayName}s`);
   const numbers = resizedNumbers(cluster, kind, currentNumbers.length + 1);
   const name = nameOf(descriptionOf(kind), numbers.at(-1) ?? 0);
-  const grown = withNumbers(cluster, kind, numbers);
-  return { cluster: withSettings(grown, name, { ...settings, phase: 'joining' }), names: [name] };
+  const grownCluster = withNumbers(cluster, kind, numbers);
+  return { cluster: withSettings(grownCluster, name, { ...settings, phase: 'joining' }), names: [name] };
 }
 
 function addOmittedKind(cluster: ClusterOptions, kind: string): StartedChange {
@@ -184,7 +184,7 @@ function remove(
  * Returns the topology after the steps of an instance's phase. A replaced etcd member moves on to the
  * `joining` phase.
  */
-export function finish(cluster: ClusterOptions, name: string): ClusterOptions {
+export function completePhase(cluster: ClusterOptions, name: string): ClusterOptions {
   const phase = cluster.own?.[name]?.phase;
   const instance = parseInstanceName(name);
   if (phase !== 'leaving' || instance === undefined)

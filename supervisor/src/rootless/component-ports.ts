@@ -31,7 +31,7 @@ export class ComponentPorts {
     this.#requested = new Map(componentAddresses(cluster).map(({ port }) => [port, undefined]));
   }
 
-  follow(cluster: ClusterOptions): void {
+  update(cluster: ClusterOptions): void {
     const desiredAddresses = componentAddresses(cluster);
     for (const [port, closeSocket] of this.#requested) {
       if (desiredAddresses.some((address) => address.port === port)) continue;

@@ -23,7 +23,7 @@ const componentsWeight = 10;
 const v1Controllers = ['cpu', 'cpuacct', 'memory', 'pids'];
 
 /** Returns the folders of a group: one in version 2, one for each controller in version 1. */
-function foldersOf(group: string): string[] {
+function cgroupFolders(group: string): string[] {
   return isUnified()
     ? [`${mountPoint}${group}`]
     : v1Controllers.map((controller) => `${mountPoint}/${controller}${group}`);
@@ -65,7 +65,7 @@ export async function assignCgroup(
     const clusterCgroup = `${group}/${name}`;
     const remove = () => removeEverywhere(clusterCgroup);
     try {
-      for (const folder of foldersOf(clusterCgroup))
+      for (const folder of cgroupFolders(clusterCgroup))
         await mkdir(`${folder}/${componentsGroup}`, { recursive: true });
       await move(pid, `${clusterCgroup}/${componentsGroup}`);
       // Fails if the group has other processes, for example the current process.
@@ -86,7 +86,7 @@ async function prioritizeComponents(clusterCgroup: string): Promise<void> {
   const { file, normal } = isUnified()
     ? { file: 'cpu.weight', normal: 100 }
     : { file: 'cpu.shares', normal: 1024 };
-  for (const folder of foldersOf(`${clusterCgroup}/${componentsGroup}`)) {
+  for (const folder of cgroupFolders(`${clusterCgroup}/${componentsGroup}`)) {
     if (existsSync(`${folder}/${file}`))
       await writeFile(`${folder}/${file}`, String(normal * componentsWeight));
   }
@@ -113,17 +113,17 @@ export async function podsCgroupRoot(): Promise<string | undefined> {
 
 /** Reports whether the group exists. The cgroup file system may not be mounted. */
 function cgroupExists(group: string): boolean {
-  return foldersOf(group).every((folder) => existsSync(`${folder}/cgroup.procs`));
+  return cgroupFolders(group).every((folder) => existsSync(`${folder}/cgroup.procs`));
 }
 
 async function move(pid: number, group: string): Promise<void> {
-  for (const folder of foldersOf(group)) await writeFile(`${folder}/cgroup.procs`, String(pid));
+  for (const folder of cgroupFolders(group)) await writeFile(`${folder}/cgroup.procs`, String(pid));
 }
 
 async function enableControllers(folder: string): Promise<void> {
   const controllers = (await readFile(`${folder}/cgroup.controllers`, 'utf8')).trim().split(' ');
-  const enabled = ['memory', ...['cpu', 'pids'].filter((name) => controllers.includes(name))];
-  await writeFile(`${folder}/cgroup.subtree_control`, enabled.map((name) => `+${name}`).join(' '));
+  const controllersToEnable = ['memory', ...['cpu', 'pids'].filter((name) => controllers.includes(name))];
+  await writeFile(`${folder}/cgroup.subtree_control`, controllersToEnable.map((name) => `+${name}`).join(' '));
 }
 
 /** Removes the group and those below it, except for groups that still have processes. */

@@ -19,7 +19,7 @@ const connectTimeoutMs = 20_000;
 /** A connection without traffic for this long is closed. */
 const idleTimeoutMs = 5 * 60_000;
 
-export interface Egress {
+export interface EgressProxy {
   close(): Promise<void>;
 }
 
@@ -34,7 +34,7 @@ export interface Egress {
  *
  * Addresses in `ranges` belong to the cluster, so they are refused.
  */
-export async function serveEgress(socketPath: string, ranges: readonly string[] = []): Promise<Egress> {
+export async function serveEgress(socketPath: string, ranges: readonly string[] = []): Promise<EgressProxy> {
   const server = createServer({
     maxHeaderSize: requestBytesMax,
     headersTimeout: requestTimeoutMs,
@@ -70,9 +70,9 @@ export async function serveEgress(socketPath: string, ranges: readonly string[] 
 
 /** Parses HOST:PORT or [IPv6]:PORT. Pure. */
 export function parseAuthority(authority: string): Address | undefined {
-  const [, v6, hostname, digits] = /^(?:\[([0-9a-fA-F:.]+)\]|([\w.-]+)):(\d{1,5})$/.exec(authority) ?? [];
+  const [, v6, hostname, portText] = /^(?:\[([0-9a-fA-F:.]+)\]|([\w.-]+)):(\d{1,5})$/.exec(authority) ?? [];
   const host = v6 ?? hostname;
-  const port = Number(digits);
+  const port = Number(portText);
   return host === undefined || port < 1 || port > 65_535 ? undefined : { host, port };
 }
 
@@ -118,7 +118,7 @@ function handleConnect(
   else openTcp(client, target);
 }
 
-const established = 'HTTP/1.1 200 Connection established\r\n\r\n';
+const establishedResponse = 'HTTP/1.1 200 Connection established\r\n\r\n';
 const errorResponse = (status: string) => `HTTP/1.1 ${status}\r\nconnection: close\r\n\r\n`;
 const statusOf = ({ code = '' }: NodeJS.ErrnoException) =>
   `502 ${/^[A-Z_]+$/.test(code) ? code : 'Bad Gateway'}`;
@@ -131,7 +131,7 @@ function openUdp(client: Socket, { host, port }: Address): void {
   udp.once('error', onError);
   udp.once('connect', () => {
     udp.off('error', onError);
-    client.write(established);
+    client.write(establishedResponse);
     relayDatagrams(client, udp);
   });
   udp.connect(port, host);
@@ -158,7 +158,7 @@ function openTcp(client: Socket, target: Address): void {
     server.setTimeout(0);
     server.removeAllListeners('timeout');
     server.setTimeout(idleTimeoutMs, () => server.destroy());
-    client.write(established);
+    client.write(establishedResponse);
     join(client, server);
   });
 }

@@ -25,11 +25,11 @@ function serveConnections(server: Server, target: Address): () => void {
   // A server that is passed over IPC loses allowHalfOpen. Without that option, clients that close their side
   // first would lose the response.
   Reflect.set(server, 'allowHalfOpen', true);
-  server.on('connection', (client: Socket) => forward(client, target));
+  server.on('connection', (client: Socket) => forwardConnection(client, target));
   return () => void server.close();
 }
 
-function forward(client: Socket, { host, port }: Address): void {
+function forwardConnection(client: Socket, { host, port }: Address): void {
   // A client may reset its connection before the connection to the target is open.
   client.on('error', () => client.destroy());
   client.pause();

@@ -17,19 +17,19 @@ export interface User {
 /** A line of subuid(5): `NAME-OR-ID:START:COUNT`. */
 const rangeLine = /^([^:#]+):(\d+):(\d+)\s*$/;
 /** useradd(8)'s defaults: the first subordinate id, and the number of ids per user. */
-const firstId = 100_000;
+const firstSubordinateId = 100_000;
 const idsPerUser = 65_536;
 
 /**
  * Returns the next ID range after all ranges in the given subuid and subgid file contents, such as
  * `165536-231071`. Pure.
  */
-export function freeRange(...fileTexts: readonly string[]): string {
+export function findFreeRange(...fileTexts: readonly string[]): string {
   const rangeEnds = fileTexts
     .flatMap((fileText) => fileText.split('\n'))
     .map((line) => rangeLine.exec(line) ?? [])
     .map(([, , start = '0', count = '0']) => Number(start) + Number(count));
-  const start = Math.max(firstId, ...rangeEnds);
+  const start = Math.max(firstSubordinateId, ...rangeEnds);
   return `${start}-${start + idsPerUser - 1}`;
 }
 

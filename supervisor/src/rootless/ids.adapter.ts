@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { UsageError } from '@kubelab/terminal';
 import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { systemPath } from './contract.js';
-import { freeRange, type IdMapping, identityMappings, mappingsOf, type User } from './id-ranges.js';
+import { findFreeRange, type IdMapping, identityMappings, mappingsOf, type User } from './id-ranges.js';
 
 const runProgram = promisify(execFile);
 const readTextOrEmpty = (path: string) => readFile(path, 'utf8').catch(() => '');
@@ -31,15 +31,15 @@ export async function findIdMappings(): Promise<Ids> {
     range.inside === 0 ? { ...range, outside: gid } : range,
   );
   const isRange = users.length > 1 && groups.length > 1;
-  const single = await subordinateIdAdvice({ user, isRange, range: freeRange(subuid, subgid) });
+  const single = await subordinateIdAdvice({ user, isRange, range: findFreeRange(subuid, subgid) });
   if (single === undefined) return { users, groups, single };
   return { users: users.slice(0, 1), groups: groups.slice(0, 1), single };
 }
 
 /** Root needs no ranges: with the capabilities SETUID and SETGID it can map the ids that it has itself. */
 async function idsOfRoot(): Promise<Ids> {
-  const [, effective = '0'] = /^CapEff:\s*(\w+)$/m.exec(await readTextOrEmpty('/proc/self/status')) ?? [];
-  if ((BigInt(`0x${effective}`) & setIdCapabilities) !== setIdCapabilities)
+  const [, capabilitiesHex = '0'] = /^CapEff:\s*(\w+)$/m.exec(await readTextOrEmpty('/proc/self/status')) ?? [];
+  if ((BigInt(`0x${capabilitiesHex}`) & setIdCapabilities) !== setIdCapabilities)
     return {
       users: [{ inside: 0, outside: 0, count: 1 }],
       groups: [{ inside: 0, outside: process.getgid?.() ?? 0, count: 1 }],

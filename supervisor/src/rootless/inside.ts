@@ -45,7 +45,7 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
     context,
     pidNamespace: await readPidNamespace(),
     reconfigured: (nextCluster) => {
-      componentPorts.follow(nextCluster);
+      componentPorts.update(nextCluster);
       apiserverAddresses.set(addressesOf(nextCluster, 'apiserver'));
     },
     host: { world, node, root, env, logDirectory: paths.logs, log },

@@ -11,7 +11,7 @@ import type { PublishedAddress, ToInside, ToOutside } from './contract.js';
 export interface InsideProcess {
   readonly pid: number;
   /** Resolves when all inner processes have exited, with true after a graceful shutdown. */
-  readonly ended: Promise<boolean>;
+  readonly exited: Promise<boolean>;
   /** Resolves when the supervisor runs inside. */
   readonly started: Promise<void>;
   shutdown(): void;
@@ -25,7 +25,7 @@ export interface InsideProcess {
 export function serveInside(child: ChildProcess, addresses: readonly PublishedAddress[]): InsideProcess {
   const send = (message: ToInside, socket?: OutsideSocket) =>
     new Promise<void>((resolve) => {
-      // An error means that the inner process has exited, which `ended` reports.
+      // An error means that the inner process has exited, which `exited` reports.
       if (child.connected) child.send(message, socket, () => resolve());
       else resolve();
     });
@@ -36,7 +36,7 @@ export function serveInside(child: ChildProcess, addresses: readonly PublishedAd
     // The inner process has its own copy of the socket. Connections must not be accepted here.
     socket.close();
   };
-  const ended = new Promise<boolean>((resolve) => void child.once('exit', (code) => resolve(code === 0)));
+  const exited = new Promise<boolean>((resolve) => void child.once('exit', (code) => resolve(code === 0)));
   const started = new Promise<void>((resolve) => {
     child.on('message', (message) => {
       const request = message as ToOutside;
@@ -46,7 +46,7 @@ export function serveInside(child: ChildProcess, addresses: readonly PublishedAd
   });
   return {
     pid: child.pid ?? 0,
-    ended,
+    exited,
     started,
     shutdown: () => void send({ type: 'shutdown' }),
     kill: () => void child.kill('SIGKILL'),

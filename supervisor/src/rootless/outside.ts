@@ -1,6 +1,6 @@
 import { UsageError } from '@kubelab/terminal';
 import type { TlsMaterial } from '@kubelab/world';
-import { hollowRanges, routedRanges } from '../cluster/addresses.js';
+import { hollowPodRanges, routedRanges } from '../cluster/addresses.js';
 import { clusterPaths } from '../cluster/cluster-file.js';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 import { placementOf } from '../cluster/placement.js';
@@ -46,7 +46,7 @@ export async function startInside(
     dataDirectory,
     command: ['inside'],
     outputPath,
-    ranges: [...ranges, ...hollowRanges(cluster)],
+    ranges: [...ranges, ...hollowPodRanges(cluster)],
   });
   if (unlimitedUntil !== undefined) onUnavailable('CPU limits');
   const inside = serveInside(child, componentAddresses(cluster));
@@ -56,7 +56,7 @@ export async function startInside(
   });
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   let isStopping = false;
-  const done = inside.ended.then(async (wasGraceful) => {
+  const done = inside.exited.then(async (wasGraceful) => {
     await Promise.all([client.close(), egress?.close(), removeCgroup()]);
     if (!wasGraceful && !isStopping)
       throw new UsageError(`the cluster exited: ${await lastLine(host, outputPath)}`);
@@ -75,7 +75,7 @@ export async function startInside(
       isStopping = true;
       inside.shutdown();
       const timer = world.timers.setTimeout(() => inside.kill(), shutdownTimeoutMs);
-      await inside.ended;
+      await inside.exited;
       timer.cancel();
     },
     done,

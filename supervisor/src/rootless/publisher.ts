@@ -40,7 +40,7 @@ export class ServicePublisher {
     const { client, world, log } = options;
     this.#services = new Informer<Service>(client, serviceKind, { world, log });
     const update = () => this.#update();
-    this.#services.handle({ changed: update, deleted: update });
+    this.#services.addHandlers({ changed: update, deleted: update });
     this.#services.start();
   }
 

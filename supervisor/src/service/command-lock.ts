@@ -13,16 +13,16 @@ export const lockMethod = 'supervisor.lock';
 const holderCharactersMax = 200;
 
 export function lockHandler(): StreamHandler {
-  let holder: string | undefined;
+  let currentHolder: string | undefined;
   return async (stream, { head }, { peer }) => {
     if (!peer.organizations.includes(groups.masters))
       throw new WireError('permissionDenied', `only ${groups.masters} may lock the cluster`);
     if (!isRecord(head) || typeof head.holder !== 'string')
       throw new WireError('invalidArgument', 'expected { holder }');
-    if (holder !== undefined) throw new WireError('alreadyExists', holder);
+    if (currentHolder !== undefined) throw new WireError('alreadyExists', currentHolder);
     if (!stream.send({ head: {}, payload: noBytes })) return;
-    holder = head.holder.slice(0, holderCharactersMax);
+    currentHolder = head.holder.slice(0, holderCharactersMax);
     await new Promise((resolve) => stream.signal.addEventListener('abort', resolve));
-    holder = undefined;
+    currentHolder = undefined;
   };
 }

@@ -37,7 +37,7 @@ export function supervisorService(
   cluster: SupervisedCluster,
 ): WireService {
   const { reconfigurer } = cluster;
-  const withPendingChanges = (status: ClusterStatus) => reconfigurer?.describe(status) ?? status;
+  const withPendingChanges = (status: ClusterStatus) => reconfigurer?.withPendingChanges(status) ?? status;
   return {
     authorize: requireOperator,
     stream: { [journalMethod]: journalStream(world, telemetry.journal), [lockMethod]: lockHandler() },

@@ -27,7 +27,7 @@ export class Cluster implements ProcessEnvironment {
   readonly viewing = new ViewingNetwork();
   readonly mirror = new StoreMirror();
   /** The hosts whose certificate has expired, with the expiry time. */
-  readonly expired = new Map<string, string>();
+  readonly expiredCertificates = new Map<string, string>();
   readonly supervisor: WireContext;
   readonly processes: readonly SimulatedProcess[];
   readonly pods: SimulatedPods;
@@ -81,7 +81,7 @@ export class Cluster implements ProcessEnvironment {
     return async (options) => {
       const { port } = options.address;
       const host = this.simulation.network.hostOf(options.address.host);
-      if (this.expired.has(name) || this.expired.has(host))
+      if (this.expiredCertificates.has(name) || this.expiredCertificates.has(host))
         throw new NetworkError('tls', `${host}:${port}: x509: certificate has expired or is not yet valid`);
       return network.connect({ ...options, address: { host, port } });
     };

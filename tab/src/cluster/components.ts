@@ -56,13 +56,13 @@ export const apiserverSettings: Partial<ApiserverConfig> = {
  * up` gives them.
  */
 export function defineComponents(mirror: StoreMirror, pods: SimulatedPods, site: Site): ComponentDefinition[] {
-  const define = (kind: ComponentKind, names: readonly string[], start: ComponentDefinition['start']) =>
+  const defineInstances = (kind: ComponentKind, names: readonly string[], start: ComponentDefinition['start']) =>
     names.map((name) => ({ name, kind, start }));
   const definePair = (kind: ComponentKind, start: ComponentDefinition['start']) =>
-    define(kind, [`${kind}-0`, `${kind}-1`], start);
+    defineInstances(kind, [`${kind}-0`, `${kind}-1`], start);
   const namesExcept = (self: string) => definitions.map(({ name }) => name).filter((name) => name !== self);
   const definitions: ComponentDefinition[] = [
-    ...define('etcd-raft', members, (world, config) => startMember(world, config, mirror)),
+    ...defineInstances('etcd-raft', members, (world, config) => startMember(world, config, mirror)),
     ...definePair('apiserver', (world, config) =>
       startSimulatedApiserver(world, config, {
         ...apiserverSettings,
@@ -76,20 +76,20 @@ export function defineComponents(mirror: StoreMirror, pods: SimulatedPods, site:
     ...nodeNumbers.flatMap((index) => {
       const nodeConfig = { apiservers, index, nodeName: `node-${index}` };
       return [
-        ...define('kubelet', [nodeConfig.nodeName], (world, config) =>
+        ...defineInstances('kubelet', [nodeConfig.nodeName], (world, config) =>
           pods.startKubelet(world, { ...config, ...nodeConfig }),
         ),
-        ...define('kube-proxy', [`kube-proxy-${index}`], (world, config) =>
+        ...defineInstances('kube-proxy', [`kube-proxy-${index}`], (world, config) =>
           pods.startKubeProxy(world, { ...config, ...nodeConfig }),
         ),
       ];
     }),
     ...[0, 1].flatMap((index) =>
-      define('dns', [`dns-${index}`], (world, config) =>
+      defineInstances('dns', [`dns-${index}`], (world, config) =>
         pods.startDns(world, { ...config, apiservers, index, peers: wireAddressesOf([`dns-${1 - index}`]) }),
       ),
     ),
-    ...define('chaos', [chaosHost], (world, config) =>
+    ...defineInstances('chaos', [chaosHost], (world, config) =>
       startChaos(withLabFiles(world, site), {
         ...config,
         components: wireAddressesOf(namesExcept(chaosHost)),
@@ -104,7 +104,7 @@ export function defineComponents(mirror: StoreMirror, pods: SimulatedPods, site:
         httpFailure: (target, timeoutMs) => pods.httpFailure(target, timeoutMs, world),
       }),
     ),
-    ...define('history', [historyHost], (world, config) =>
+    ...defineInstances('history', [historyHost], (world, config) =>
       startSimulatedHistory(world, config, {
         componentHosts: [...namesExcept(historyHost), supervisorHost],
         bytesMax: historyBytesMax,
@@ -123,6 +123,6 @@ function startMember(world: World, config: ComponentConfig, mirror: StoreMirror)
     electionTimeoutMs: 1_000,
     heartbeatIntervalMs: 250,
     snapshotEntries: 10_000,
-    observeServer: (server) => mirror.follow(server),
+    observeServer: (server) => mirror.watchMember(server),
   });
 }

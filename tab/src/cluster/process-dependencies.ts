@@ -30,15 +30,15 @@ export function createHostTelemetry(world: World, component: string): Telemetry 
 
 /** Creates, for a simulated process, the dependencies that runComponent() gives to a real process. */
 export function processDependencies(
-  host: World,
+  hostWorld: World,
   options: Pick<DebugOptions, 'component' | 'running' | 'processInfo'>,
 ): { readonly world: World; readonly config: ComponentConfig } {
-  const { world, faults } = faultyWorld(host);
+  const { world, faults } = faultyWorld(hostWorld);
   const name = world.host;
   const { user, groups } = descriptionOf(options.component).identity;
   const dependencies = {
     name,
-    telemetry: createHostTelemetry(host, options.component),
+    telemetry: createHostTelemetry(hostWorld, options.component),
     links: createLinks(),
   };
   const config = {
@@ -56,15 +56,15 @@ export function processDependencies(
  * the simulation does not delay them.
  */
 function viewableDebugService(options: DebugOptions): WireService {
-  const forSimulation = debugService(options);
+  const simulationService = debugService(options);
   const timers = { ...realTimers, sleep: nextBatch };
-  const forDashboard = debugService({ ...options, world: { ...options.world, timers } });
+  const dashboardService = debugService({ ...options, world: { ...options.world, timers } });
   return {
-    ...forSimulation,
+    ...simulationService,
     stream: {
-      ...forSimulation.stream,
+      ...simulationService.stream,
       [feedMethod]: (stream, request, context) =>
-        (context.from === viewerName ? forDashboard : forSimulation).stream?.[feedMethod]?.(
+        (context.from === viewerName ? dashboardService : simulationService).stream?.[feedMethod]?.(
           stream,
           request,
           context,

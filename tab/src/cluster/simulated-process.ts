@@ -19,7 +19,7 @@ export interface ProcessEnvironment {
   readonly viewing: ViewingNetwork;
   readonly supervisor: WireContext;
   /** The expiry time of each expired certificate, by host. */
-  readonly expired: Map<string, string>;
+  readonly expiredCertificates: Map<string, string>;
   /** Starts a host. */
   boot(name: string): World;
   nextPid(): number;
@@ -45,7 +45,7 @@ export class SimulatedProcess {
   #currentRun: ProcessRun | undefined;
   #restartTimer: Timer | undefined;
   #restarts = 0;
-  #exitsInARow = 0;
+  #consecutiveExits = 0;
   #lastError: string | null = null;
 
   constructor(environment: ProcessEnvironment, definition: ComponentDefinition) {
@@ -58,13 +58,13 @@ export class SimulatedProcess {
   }
 
   get #responding(): RunningComponent | undefined {
-    const isReachable = this.state === 'running' && !this.#environment.expired.has(this.definition.name);
+    const isReachable = this.state === 'running' && !this.#environment.expiredCertificates.has(this.definition.name);
     return isReachable ? this.#currentRun?.component : undefined;
   }
 
   status(): ComponentStatus {
     const { name, kind } = this.definition;
-    const certificateExpired = this.#environment.expired.get(name) ?? null;
+    const certificateExpired = this.#environment.expiredCertificates.get(name) ?? null;
     const unresponsiveState = certificateExpired === null ? 'starting' : 'unresponsive';
     return {
       name,
@@ -158,11 +158,11 @@ export class SimulatedProcess {
   #exitAndRestart(exitReason: string): void {
     if (this.#currentRun === undefined) return;
     const { simulation, supervisor } = this.#environment;
-    this.#exitsInARow =
-      simulation.nowMs - this.#currentRun.startedAtMs >= backoffResetMs ? 1 : this.#exitsInARow + 1;
+    this.#consecutiveExits =
+      simulation.nowMs - this.#currentRun.startedAtMs >= backoffResetMs ? 1 : this.#consecutiveExits + 1;
     this.#exit(exitReason);
     this.state = 'restarting';
-    const delayMs = restartDelayMs(this.#exitsInARow);
+    const delayMs = restartDelayMs(this.#consecutiveExits);
     this.#restartTimer = supervisor.world.timers.setTimeout(() => {
       this.#restarts += 1;
       recordRestart(supervisor.telemetry.tracer, this.definition.name, delayMs);

@@ -26,7 +26,7 @@ export class StoreMirror {
   /** A member that has reached `#revision`. Its memory can still be read after it was killed. */
   #source: EtcdServer | undefined;
 
-  follow(server: EtcdServer): void {
+  watchMember(server: EtcdServer): void {
     server.watch({ ...allKeys, startRevision: this.#revision + 1 }, internalCaller, {
       deliver: ({ header, events }) => {
         if (header.revision >= this.#revision) this.#source = server;
@@ -38,7 +38,7 @@ export class StoreMirror {
       },
       writable: async () => undefined,
       onCanceled: ({ compactRevision }) => {
-        if (compactRevision > 0) this.follow(server);
+        if (compactRevision > 0) this.watchMember(server);
       },
     });
   }

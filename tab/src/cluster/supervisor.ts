@@ -56,8 +56,8 @@ async function perform(
   const { name } = target.definition;
   const staysDown = action !== 'restart' && target.state === 'stopped';
   await target.stop();
-  if (action === 'renew') machine.expired.delete(name);
+  if (action === 'renew') machine.expiredCertificates.delete(name);
   if (action === 'expire')
-    machine.expired.set(name, new Date(machine.supervisor.world.clock.nowMs()).toISOString());
+    machine.expiredCertificates.set(name, new Date(machine.supervisor.world.clock.nowMs()).toISOString());
   if (!staysDown) target.start();
 }

@@ -6,7 +6,7 @@ import type { MayChange } from '@kubelab/wire';
 import type { Address, Simulation, World } from '@kubelab/world';
 import { NetworkClient, nodeErrorText } from './network/client.js';
 import { returnConnectError, ConnectError, type Server } from './network/contract.js';
-import { dnsSockets } from './network/dns-sockets.js';
+import { createDnsSockets } from './network/dns-sockets.js';
 import { PodNetwork } from './network/network.js';
 import { probeClientOver } from './network/probes.js';
 import { SimulatedDataPlane } from './network/service-plane.js';
@@ -43,7 +43,7 @@ export class SimulatedPods {
   readonly #dnsIp: string;
   readonly #network: PodNetwork;
   readonly #machines = new Map<string, Machine>();
-  readonly #faults = new Map<string, MachineFaults>();
+  readonly #faultsByNode = new Map<string, MachineFaults>();
 
   /** `dnsIp` is the address of the Service kube-dns. */
   constructor(simulation: Simulation, { dnsIp }: { readonly dnsIp: string }) {
@@ -58,10 +58,10 @@ export class SimulatedPods {
     const network = this.#network;
     const machine =
       this.#machines.get(nodeName) ??
-      new Machine(this.#simulation.world(hostOfPods(nodeName)), network, index);
+      new Machine(this.#simulation.world(podsHostName(nodeName)), network, index);
     this.#machines.set(nodeName, machine);
-    const faults = this.#faults.get(nodeName) ?? new MachineFaults(machine);
-    this.#faults.set(nodeName, faults);
+    const faults = this.#faultsByNode.get(nodeName) ?? new MachineFaults(machine);
+    this.#faultsByNode.set(nodeName, faults);
     faults.powerOn();
     this.pauseMachine(nodeName, false);
     const { ip, podCidr } = machine;
@@ -89,8 +89,8 @@ export class SimulatedPods {
   }
 
   pauseMachine(nodeName: string, isPaused: boolean): void {
-    if (isPaused) this.#simulation.pause(hostOfPods(nodeName));
-    else this.#simulation.resume(hostOfPods(nodeName));
+    if (isPaused) this.#simulation.pause(podsHostName(nodeName));
+    else this.#simulation.resume(podsHostName(nodeName));
   }
 
   startKubeProxy(world: World, config: NodeConfig): Promise<RunningComponent> {
@@ -110,7 +110,7 @@ export class SimulatedPods {
       clusterDomain: domain,
       clusterIp: this.#dnsIp,
       upstreams: [{ host: userIp, port: 53 }],
-      sockets: dnsSockets(this.#network),
+      sockets: createDnsSockets(this.#network),
     });
   }
 
@@ -145,4 +145,4 @@ export class SimulatedPods {
   };
 }
 
-const hostOfPods = (nodeName: string) => `pods of ${nodeName}`;
+const podsHostName = (nodeName: string) => `pods of ${nodeName}`;

@@ -1,7 +1,7 @@
 import type { MessageFilter, PendingMessage } from '@kubelab/dashboard/tab';
 import { describeRaftMessage } from '@kubelab/etcd-raft';
 import { decodeFrames } from '@kubelab/wire';
-import type { Flight } from '@kubelab/world';
+import type { InFlightMessage } from '@kubelab/world';
 import type { Cluster } from '../cluster/cluster.js';
 import { historyHost } from '../cluster/components.js';
 
@@ -10,7 +10,7 @@ const pruneEvery = 64;
 const raftKinds = /^((PreVote|RequestVote|AppendEntries)(Reply)?|TimeoutNow|Commit|InstallSnapshot)$/;
 
 interface SentMessage {
-  readonly flight: Flight;
+  readonly flight: InFlightMessage;
   /** Computed on demand. `null` marks a protocol message, such as a ping. */
   description?: PendingMessage | null;
 }
@@ -29,7 +29,7 @@ export class Messages {
    * The term of the latest election seen, and the index of the new leader's first log entry. The election
    * filter uses both.
    */
-  #election: { readonly term: number; firstIndex?: number } | undefined;
+  #latestElection: { readonly term: number; firstIndex?: number } | undefined;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -68,7 +68,7 @@ export class Messages {
   }
 
   /** The hash is FNV-1a of each message's time of arrival and bytes. */
-  #add(flight: Flight): void {
+  #add(flight: InFlightMessage): void {
     const { data, arrivesAtMs } = flight;
     let hash = Math.imul(this.#hash ^ Math.round(arrivesAtMs * 1_000), 0x01000193);
     for (let at = 0; at < data.length; at += 1) hash = Math.imul(hash ^ (data[at] ?? 0), 0x01000193);
@@ -89,7 +89,7 @@ export class Messages {
    */
   #describe(
     id: number,
-    { from, to, data, sentAtMs, arrivesAtMs, isDatagram }: Flight,
+    { from, to, data, sentAtMs, arrivesAtMs, isDatagram }: InFlightMessage,
   ): PendingMessage | null {
     const frames = [...decodeFrames(data)].filter(({ frame }) => 'message' in frame || 'error' in frame);
     const [firstFrame] = frames;
@@ -118,13 +118,13 @@ export class Messages {
   #isElectionMessage({ kind, key, raft }: PendingMessage): boolean {
     const term = raft?.term ?? 0;
     if (/Vote|TimeoutNow/.test(kind)) {
-      if (kind.startsWith('RequestVote') && term > (this.#election?.term ?? 0)) this.#election = { term };
+      if (kind.startsWith('RequestVote') && term > (this.#latestElection?.term ?? 0)) this.#latestElection = { term };
       return true;
     }
     const [, index] = /(?:idx|match) (\d+)/.exec(key) ?? [];
-    if (index === undefined || this.#election?.term !== term) return false;
-    this.#election.firstIndex ??= Number(index);
-    return this.#election.firstIndex === Number(index);
+    if (index === undefined || this.#latestElection?.term !== term) return false;
+    this.#latestElection.firstIndex ??= Number(index);
+    return this.#latestElection.firstIndex === Number(index);
   }
 }
 

@@ -16,7 +16,7 @@ export interface Moment {
   readonly inputs: readonly TimedInput[];
 }
 
-const format = '1';
+const formatVersion = '1';
 export const momentLengthMax = 1_000_000;
 /** Allows 16 extra bytes per input for its time and brackets. */
 const jsonBytesMax = limits.inputBytesMax + 16 * limits.inputsMax;
@@ -38,7 +38,7 @@ const packed = new WeakMap<Moment['inputs'], string>();
 export function encodeMoment({ version, build, seed, atUs, hash, inputs }: Moment): string {
   const text = packed.get(inputs) ?? pack(inputs);
   packed.set(inputs, text);
-  return [format, version, build, seed, atUs, hash, text].join('~');
+  return [formatVersion, version, build, seed, atUs, hash, text].join('~');
 }
 
 function pack(inputs: Moment['inputs']): string {
@@ -49,17 +49,17 @@ function pack(inputs: Moment['inputs']): string {
 /** The text is untrusted. Throws TabError. */
 export function decodeMoment(text: string): Moment {
   if (text.length > momentLengthMax) throw tooLarge(`${momentLengthMax} characters`);
-  if (/^\d+~/.test(text) && !text.startsWith(`${format}~`))
+  if (/^\d+~/.test(text) && !text.startsWith(`${formatVersion}~`))
     throw new TabError('This link was made by a newer version of kubelab, and this site cannot read it.');
   const [, version = '', build = '', seed, time, hash = '', data] = linkPattern.exec(text) ?? [];
-  if (data === undefined) throw damaged();
+  if (data === undefined) throw damagedLinkError();
   const atUs = Number(time);
   if (atUs > limits.runUsMax) throw tooLarge(`${limits.runUsMax / 3_600e6} hours`);
   return { version, build, seed: Number(seed), atUs, hash, inputs: parseInputs(unpack(data), atUs) };
 }
 
 function unpack(data: string): unknown {
-  const deflated = Buffer.from(data, 'base64url');
+  const compressedBytes = Buffer.from(data, 'base64url');
   const pieces: Uint8Array[] = [];
   let totalBytes = 0;
   const inflate = new Inflate((piece) => {
@@ -68,27 +68,27 @@ function unpack(data: string): unknown {
     pieces.push(piece);
   });
   try {
-    for (let at = 0; at < deflated.length; at += pieceBytes)
-      inflate.push(deflated.subarray(at, at + pieceBytes), at + pieceBytes >= deflated.length);
+    for (let at = 0; at < compressedBytes.length; at += pieceBytes)
+      inflate.push(compressedBytes.subarray(at, at + pieceBytes), at + pieceBytes >= compressedBytes.length);
     return JSON.parse(Buffer.concat(pieces).toString());
   } catch (error) {
-    throw error instanceof TabError ? error : damaged(error);
+    throw error instanceof TabError ? error : damagedLinkError(error);
   }
 }
 
 function parseInputs(pairs: unknown, endUs: number): TimedInput[] {
-  if (!Array.isArray(pairs)) throw damaged();
+  if (!Array.isArray(pairs)) throw damagedLinkError();
   if (pairs.length > limits.inputsMax) throw tooLarge(`${limits.inputsMax} inputs`);
   let atUs = 0;
   return pairs.map((pair: unknown) => {
     const [delayUs, input]: unknown[] = Array.isArray(pair) ? pair : [];
-    if (!isCount(delayUs) || !isInput(input) || atUs + delayUs > endUs) throw damaged();
+    if (!isCount(delayUs) || !isInput(input) || atUs + delayUs > endUs) throw damagedLinkError();
     atUs += delayUs;
     return { atUs, input };
   });
 }
 
-function damaged(cause?: unknown): TabError {
+function damagedLinkError(cause?: unknown): TabError {
   return new TabError('This link is damaged. Perhaps only a part of it was copied.', { cause });
 }
 

@@ -23,7 +23,7 @@ export interface PlayerListener {
   /** `rate` is the actual speed, which is below the requested speed on a slow machine. */
   onTimeChanged(time: TimeState, rate: number): void;
   /** The run has reached its maximum duration. */
-  ended(): void;
+  onTimeLimit(): void;
   onError(error: unknown): void;
 }
 
@@ -59,7 +59,7 @@ export class Player {
   /** Returns real timers that fire only between two advances. An interval skips the times that it misses. */
   timersBetweenAdvances(): Timers {
     const { timers } = this.#real;
-    const deferred =
+    const deferTimer =
       (startTimer: Timers['setTimeout']): Timers['setTimeout'] =>
       (callback, delayMs) => {
         let state: 'idle' | 'due' | 'cancelled' = 'idle';
@@ -78,7 +78,7 @@ export class Player {
         };
         return { cancel };
       };
-    return { ...timers, setTimeout: deferred(timers.setTimeout), setInterval: deferred(timers.setInterval) };
+    return { ...timers, setTimeout: deferTimer(timers.setTimeout), setInterval: deferTimer(timers.setInterval) };
   }
 
   #enqueue<T>(work: () => Promise<T> | T): Promise<T> {
@@ -123,16 +123,16 @@ export class Player {
     const unitUs = speed >= 1 ? 1_000 : 1;
     const toUs = Math.round((fromUs + gapMs * speed * 1_000) / unitUs) * unitUs;
     const { simulation } = this.#run.cluster;
-    const enoughEvents = simulation.events + eventsMin;
+    const eventCountTarget = simulation.events + eventsMin;
     const workedMs = () => clock.monotonicMs() - beganAtMs;
     const isLate = await this.#run.advanceTo(
       toUs,
-      () => simulation.events >= enoughEvents && workedMs() > workMsMax,
+      () => simulation.events >= eventCountTarget && workedMs() > workMsMax,
     );
     this.#rate = isLate ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / workedMs()) : speed;
     if (this.#run.nowUs >= limits.runUsMax) {
       this.#settings.paused = true;
-      this.#listener.ended();
+      this.#listener.onTimeLimit();
     }
     // At normal speed, reports only once a second: the dashboard can extrapolate the time, and each report
     // causes a redraw.

@@ -22,7 +22,7 @@ export async function startRunWithTranscript(site: Site, seed: number): Promise<
  */
 export class Replayer {
   #latestReplay: Promise<RunWithTranscript> | undefined;
-  #goal: Moment | undefined;
+  #target: Moment | undefined;
 
   /** Stops early if `shouldContinue` returns false, or if a later call requests a different moment. */
   reach(
@@ -30,12 +30,12 @@ export class Replayer {
     moment: Moment,
     shouldContinue: (run: Run) => boolean = () => true,
   ): Promise<RunWithTranscript> {
-    this.#goal = moment;
-    this.#latestReplay = Promise.resolve(this.#latestReplay).then(async (earlier) => {
-      const replay = earlier?.run.isPrefixOf(moment)
-        ? earlier
+    this.#target = moment;
+    this.#latestReplay = Promise.resolve(this.#latestReplay).then(async (previousReplay) => {
+      const replay = previousReplay?.run.isPrefixOf(moment)
+        ? previousReplay
         : await startRunWithTranscript(site, moment.seed);
-      await replay.run.replay(moment, () => this.#goal === moment && shouldContinue(replay.run));
+      await replay.run.replay(moment, () => this.#target === moment && shouldContinue(replay.run));
       return replay;
     });
     return this.#latestReplay;

@@ -70,13 +70,13 @@ export class Run {
   async advanceTo(timeUs: number, until?: () => boolean): Promise<boolean> {
     const { simulation } = this.cluster;
     let endUs = Math.max(this.#nowUs, Math.min(timeUs, limits.runUsMax));
-    const holds = await simulation.run({ untilMs: endUs / 1_000, ...(until && { until }) });
-    if (holds) {
+    const stoppedEarly = await simulation.run({ untilMs: endUs / 1_000, ...(until && { until }) });
+    if (stoppedEarly) {
       endUs = microsecondOf(simulation.nowMs);
       await simulation.run({ untilMs: endUs / 1_000 });
     }
     this.#nowUs = endUs;
-    return holds;
+    return stoppedEarly;
   }
 
   /**
@@ -122,8 +122,8 @@ export class Run {
   /** Whether this run can reach the given moment by continuing, without starting over. */
   isPrefixOf({ seed, atUs, inputs }: Moment): boolean {
     const { length } = this.#inputs;
-    const hasSamePast = JSON.stringify(inputs.slice(0, length)) === JSON.stringify(this.#inputs);
-    return seed === this.#seed && hasSamePast && this.#nowUs <= (inputs[length]?.atUs ?? atUs);
+    const hasSameInputs = JSON.stringify(inputs.slice(0, length)) === JSON.stringify(this.#inputs);
+    return seed === this.#seed && hasSameInputs && this.#nowUs <= (inputs[length]?.atUs ?? atUs);
   }
 
   /**

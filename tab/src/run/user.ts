@@ -28,7 +28,7 @@ export class User {
   readonly #emitEvent: (event: ShellEvent) => void;
   readonly #clients: ComponentClients;
   readonly #cancelHandlers = new Map<number, () => void>();
-  readonly #edits = new Map<number, (text: string | undefined) => void>();
+  readonly #editResolvers = new Map<number, (text: string | undefined) => void>();
   readonly #keyboards = new Map<number, Tty>();
   readonly #streams = new Map<number, Stream>();
 
@@ -111,7 +111,7 @@ export class User {
       this.#emitEvent({ id, type: 'output', stream, text });
     const edit = (name: string, text: string) =>
       new Promise<string | undefined>((resolve) => {
-        this.#edits.set(id, resolve);
+        this.#editResolvers.set(id, resolve);
         this.#emitEvent({ id, type: 'edit', name, text });
       });
     this.#emitEvent({ id, type: 'command', line });
@@ -126,8 +126,8 @@ export class User {
   }
 
   #finishEdit(id: number, text: string | undefined): void {
-    this.#edits.get(id)?.(text);
-    if (this.#edits.delete(id)) this.#emitEvent({ id, type: 'edited' });
+    this.#editResolvers.get(id)?.(text);
+    if (this.#editResolvers.delete(id)) this.#emitEvent({ id, type: 'edited' });
   }
 
   #openStream(id: number, { component, method, head }: OpenStream, reader: Replier | undefined): void {

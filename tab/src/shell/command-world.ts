@@ -1,8 +1,8 @@
 import { type Connection, type Disk, DiskError, type Timer, type Timers, type World } from '@kubelab/world';
 import type { Files } from '../pods/system/files.js';
-import { forever } from '../pods/system/task.js';
+import { waitForever } from '../pods/system/task.js';
 
-const goingAway = 1001;
+const goingAwayCloseCode = 1001;
 
 /**
  * Creates the `World` for one invocation of kubectl or kubelab in the browser terminal. Its disk has the
@@ -13,19 +13,19 @@ export function createCommandWorld(base: World, files: Files): { readonly world:
   let hasExited = false;
   const end = () => {
     hasExited = true;
-    for (const connection of connections.splice(0)) connection.close(goingAway, 'the command has ended');
+    for (const connection of connections.splice(0)) connection.close(goingAwayCloseCode, 'the command has ended');
   };
   const connect: World['network']['connect'] = async (options) => {
-    if (hasExited) return forever();
+    if (hasExited) return waitForever();
     const connection = await base.network.connect(options);
     connections.push(connection);
     if (!hasExited) return connection;
     end();
-    return forever();
+    return waitForever();
   };
   const timers = timersUntil(base.timers, () => hasExited);
   return {
-    world: { ...base, timers, network: { ...base.network, connect }, disk: diskOver(base.disk, files) },
+    world: { ...base, timers, network: { ...base.network, connect }, disk: diskBackedBy(base.disk, files) },
     end,
   };
 }
@@ -39,11 +39,11 @@ function timersUntil(timers: Timers, hasExited: () => boolean): Timers {
       return timer;
     },
     sleep: (delayMs, signal) =>
-      timers.sleep(delayMs, signal).then(() => (hasExited() ? forever() : undefined)),
+      timers.sleep(delayMs, signal).then(() => (hasExited() ? waitForever() : undefined)),
   };
 }
 
-function diskOver(base: Disk, files: Files): Disk {
+function diskBackedBy(base: Disk, files: Files): Disk {
   const notFoundError = (path: string) => new DiskError('notFound', path, `there is no file ${path}`);
   return {
     ...base,

@@ -148,7 +148,7 @@ export function exampleUrls(): string[] {
 }
 
 /** Returns the built-in manifest for a documentation URL. Throws KubectlError if there is none. */
-export function documentedExample(task: Task, url: string): Uint8Array {
+export function loadDocumentedExample(task: Task, url: string): Uint8Array {
   const [, name = ''] =
     /^https?:\/\/(?:k8s\.io|kubernetes\.io|raw\.githubusercontent\.com\/kubernetes\/website\/\w+\/content\/en)\/examples\/(.*)\.yaml$/.exec(
       url,

@@ -9,7 +9,7 @@ import { fork, killable, onAbort, pathOf, terminatedCode } from '../pods/system/
 import { Tty } from '../pods/system/tty.js';
 import { createApiTransport } from './api-transport.js';
 import { createCommandWorld } from './command-world.js';
-import { documentedExample } from './documented-examples.js';
+import { loadDocumentedExample } from './documented-examples.js';
 import { defaultServer, Kubeconfig, adminUser } from './kubeconfig.js';
 import { runPodCommand } from './pod-command.js';
 import { type Session, stdinBytes, terminalOf } from './session.js';
@@ -47,7 +47,7 @@ async function runInBackground(
   };
   const job = jobs.start({ ...task, stdout }, task.title ?? '', (child) => fork(child, 'kubectl', work));
   const removeAbortListener = onAbort(task.signal, () => job.killer.abort());
-  const code = await Promise.race([job.ended, waitForAbort(listening.signal)]).finally(removeAbortListener);
+  const code = await Promise.race([job.exited, waitForAbort(listening.signal)]).finally(removeAbortListener);
   if (typeof code === 'number') return code;
   task.stderr(
     `Running in the background, so you can use curl in this terminal. To stop it, run 'kill %${job.number}'.\n`,
@@ -86,16 +86,16 @@ function takeFlag(args: string[], name: string): string | undefined {
 function resolveContext(task: Task, contextName: string | undefined) {
   const config = new Kubeconfig(task);
   const name = contextName ?? config.currentContext;
-  const entry = config.entries('context').get(name);
-  if (entry === undefined) throw new ProgramError(`the context "${name}" does not exist in ${config.path}`);
-  const { server = defaultServer } = config.entries('cluster').get(String(entry.cluster)) ?? {};
-  const [, claims = ''] = String(config.entries('user').get(String(entry.user))?.token).split('.');
-  const user = /"sub":"([^"]+)"/.exec(Buffer.from(claims, 'base64url').toString())?.[1] ?? entry.user;
+  const contextEntry = config.entries('context').get(name);
+  if (contextEntry === undefined) throw new ProgramError(`the context "${name}" does not exist in ${config.path}`);
+  const { server = defaultServer } = config.entries('cluster').get(String(contextEntry.cluster)) ?? {};
+  const [, claims = ''] = String(config.entries('user').get(String(contextEntry.user))?.token).split('.');
+  const user = /"sub":"([^"]+)"/.exec(Buffer.from(claims, 'base64url').toString())?.[1] ?? contextEntry.user;
   const flags = [
     user && user !== adminUser ? `--as=${user}` : [],
     server === defaultServer ? [] : `--server=${server}`,
   ];
-  return { namespace: String(entry.namespace || 'default'), flags: flags.flat() };
+  return { namespace: String(contextEntry.namespace || 'default'), flags: flags.flat() };
 }
 
 async function invoke(
@@ -119,7 +119,7 @@ async function invoke(
     version: context.version,
     command: undefined,
     namespace,
-    readUrl: (url: string) => documentedExample(task, url),
+    readUrl: (url: string) => loadDocumentedExample(task, url),
     terminal: withComponentHint(terminalOf(task, task.signal)),
     clock: world.clock,
     timers: world.timers,

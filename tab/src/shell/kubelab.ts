@@ -18,15 +18,15 @@ export async function kubelab(session: Session, task: Task, args: readonly strin
   const { world, end } = createCommandWorld(baseWorld, task.system.files);
   const stopped = new AbortController();
   onAbort(stopped.signal, end);
-  const handlers: (() => Promise<void>)[] = [];
+  const interruptHandlers: (() => Promise<void>)[] = [];
   const host = tabHost(session.context, world, { ...task, signal: stopped.signal });
   const execution = kubelabInTab(
-    { ...host, namespace: session.settings.namespace, onInterrupt: (handler) => handlers.push(handler) },
+    { ...host, namespace: session.settings.namespace, onInterrupt: (handler) => interruptHandlers.push(handler) },
     args,
   );
   const removeAbortListener = onAbort(task.signal, () => {
-    if (handlers.length === 0) return stopped.abort();
-    const cleanup = Promise.allSettled([execution, ...handlers.map((handler) => handler())]);
+    if (interruptHandlers.length === 0) return stopped.abort();
+    const cleanup = Promise.allSettled([execution, ...interruptHandlers.map((handler) => handler())]);
     session.cleanups.push(
       Promise.race([cleanup, baseWorld.timers.sleep(cleanupMsMax)]).then(() => stopped.abort()),
     );

@@ -28,15 +28,15 @@ export class LocalPorts {
 
   /** Wraps a network client, so that connections to localhost reach these listeners first. */
   wrapClient({ client, world }: Pick<System, 'client' | 'world'>): System['client'] {
-    const find = ({ host, port }: Address) =>
+    const findListener = ({ host, port }: Address) =>
       /^(localhost|127\.0\.0\.1|0\.0\.0\.0)$/.test(host) ? this.#listeners.get(port) : undefined;
     return {
       ip: client.ip,
       nameservers: client.nameservers,
       lookup: (...args) => client.lookup(...args),
-      connect: async (target, connectOptions) => find(target) ?? client.connect(target, connectOptions),
+      connect: async (target, connectOptions) => findListener(target) ?? client.connect(target, connectOptions),
       request: (target, request, connectOptions) => {
-        const listener = find(target);
+        const listener = findListener(target);
         if (listener === undefined) return client.request(target, request, connectOptions);
         const timeout = world.timers
           .sleep(connectOptions.timeoutMs, connectOptions.signal)

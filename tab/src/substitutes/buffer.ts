@@ -9,7 +9,7 @@ import { Buffer } from 'buffer/index.js';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 const { from, byteLength } = Buffer;
-const { toString: decode, write, indexOf } = Buffer.prototype;
+const { toString: originalToString, write, indexOf } = Buffer.prototype;
 
 const isUtf8 = (encoding: unknown) => encoding === undefined || encoding === 'utf8' || encoding === 'utf-8';
 const viewOf = (bytes: Uint8Array): Buffer =>
@@ -35,8 +35,8 @@ Object.assign(Buffer.prototype, {
           Math.max(0, end),
         ),
       );
-    if (encoding !== 'base64url') return decode.call(this, encoding, start, end);
-    return decode
+    if (encoding !== 'base64url') return originalToString.call(this, encoding, start, end);
+    return originalToString
       .call(this, 'base64', start, end)
       .replaceAll('+', '-')
       .replaceAll('/', '_')

@@ -6,11 +6,11 @@ const withBuffers = (convert: (data: Uint8Array) => Uint8Array) => (data: string
   Buffer.from(convert(typeof data === 'string' ? Buffer.from(data) : data));
 
 /** The data stays in memory, so speed matters more than size. */
-const fastest = { level: 1, mem: 0 } as const;
+const fastestOptions = { level: 1, mem: 0 } as const;
 
-export const deflateRawSync = withBuffers((data) => fflate.deflateSync(data, fastest));
+export const deflateRawSync = withBuffers((data) => fflate.deflateSync(data, fastestOptions));
 export const inflateRawSync = withBuffers(fflate.inflateSync);
-export const deflateSync = withBuffers((data) => fflate.zlibSync(data, fastest));
+export const deflateSync = withBuffers((data) => fflate.zlibSync(data, fastestOptions));
 export const inflateSync = withBuffers(fflate.unzlibSync);
 
 const crcTable = Int32Array.from({ length: 256 }, (_, byte) => {

@@ -120,7 +120,7 @@ export class DashboardServer {
     this.#streamHistory(startedRun);
     const player = new Player({ clock: realClock, timers: realTimers }, run, {
       onTimeChanged: (time, rate) => this.#post({ type: 'time', time, rate, moment: encodeMoment(run.moment()) }),
-      ended: () => this.#setPhase({ type: 'ready', notice: timeLimitNotice }),
+      onTimeLimit: () => this.#setPhase({ type: 'ready', notice: timeLimitNotice }),
       onError: (error) => this.#fail(error),
     });
     const viewer = await startViewer(run.cluster, player.timersBetweenAdvances());
@@ -134,7 +134,7 @@ export class DashboardServer {
   #streamHistory({ run, transcript }: RunWithTranscript): void {
     run.onInput = (mark) => this.#post({ type: 'input', mark });
     for (const mark of run.marks()) run.onInput(mark);
-    this.#unfollowTranscript = transcript.follow((event) => this.#post({ type: 'shell', event }));
+    this.#unfollowTranscript = transcript.subscribe((event) => this.#post({ type: 'shell', event }));
   }
 
   async #replay(site: Site, moment: Moment, replayer: Replayer) {

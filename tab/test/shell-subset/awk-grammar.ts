@@ -1,6 +1,6 @@
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
-import { randomConversion, decimal, inputName, regex } from './text-grammar.js';
+import { randomConversion, randomDecimal, inputName, regex } from './text-grammar.js';
 
 /**
  * Generates random awk programs, with which shell-subset.test.ts compares the simulated awk with mawk.
@@ -47,7 +47,7 @@ class AwkGrammar {
       () =>
         `printf "${randomConversion(choose, 's')}|${randomConversion(choose, 'di')}\\n", ${value()}, ${this.#randomNumber(1)}`,
       () =>
-        `printf("${randomConversion(choose, 'feg')} ${randomConversion(choose, 'xXo')} %c\\n", ${decimal(choose)}, NR, 64 + NR)`,
+        `printf("${randomConversion(choose, 'feg')} ${randomConversion(choose, 'xXo')} %c\\n", ${randomDecimal(choose)}, NR, 64 + NR)`,
       () => `{ y = ${value()}; ${target()} = y; print }`,
       () =>
         `{ ${choose.word('x $2 list[$1]')}${choose.one('++', '--', ' += NF', ' -= 0.5', ' /= 4')}; print x, $0 }`,

@@ -9,8 +9,8 @@ export class Chooser {
   }
 
   /** Both bounds are included. */
-  integer(least: number, greatest: number): number {
-    return least + this.#random.int(greatest - least + 1);
+  integer(least: number, max: number): number {
+    return least + this.#random.int(max - least + 1);
   }
 
   /** Picks a random choice. If the choice is a function, returns its result. */
@@ -30,8 +30,8 @@ export class Chooser {
     return this.one(text, '', '');
   }
 
-  many(least: number, greatest: number, rule: () => string, separator = ''): string {
-    return Array.from({ length: this.integer(least, greatest) }, rule).join(separator);
+  many(least: number, max: number, rule: () => string, separator = ''): string {
+    return Array.from({ length: this.integer(least, max) }, rule).join(separator);
   }
 
   /** Inserts, replaces or deletes a token at one or two random positions. */

@@ -3,7 +3,7 @@
 
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
-import { randomConversion, decimal } from './text-grammar.js';
+import { randomConversion, randomDecimal } from './text-grammar.js';
 
 /**
  * Returns a format string, followed by enough arguments to apply the format up to twice. The last arguments
@@ -13,7 +13,7 @@ function formatAndArguments(choose: Chooser, letters: string): string[] {
   const conversions = Array.from({ length: choose.integer(1, 3) }, () => randomConversion(choose, letters));
   const randomArgument = (used: string): string => {
     if (/[sbc]$/.test(used)) return choose.one('a', 'abc def', '-n', 'a\\tb', '\\0101\\101', '100%', '\\\\');
-    if (/[feEgG]$/.test(used)) return choose.maybe('-') + decimal(choose);
+    if (/[feEgG]$/.test(used)) return choose.maybe('-') + randomDecimal(choose);
     return choose.one(
       () => String(choose.integer(-300, 70_000)),
       '0',

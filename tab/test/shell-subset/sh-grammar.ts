@@ -97,7 +97,7 @@ function randomCondition(choose: Chooser): string {
       () => `"$a" ${choose.word('= !=')} "$b"`,
       () => `"$n" ${choose.word('-eq -ne -lt -le -gt -ge')} ${choose.word('0 3 010')}`,
     );
-  const extended = () =>
+  const extendedTest = () =>
     choose.maybe('! ') +
     choose.one(
       test,
@@ -108,7 +108,7 @@ function randomCondition(choose: Chooser): string {
     'true',
     'false',
     () => `[ ${choose.maybe('! ')}${choose.one(test, text)} ]`,
-    () => `[[ ${extended()}${choose.many(0, 2, () => ` ${choose.word('&& ||')} ${extended()}`)} ]]`,
+    () => `[[ ${extendedTest()}${choose.many(0, 2, () => ` ${choose.word('&& ||')} ${extendedTest()}`)} ]]`,
     () => `((${randomArithmetic(choose, 2)}))`,
   );
 }
@@ -189,8 +189,8 @@ function randomCommand(choose: Chooser, depth: number, jumps: readonly string[])
 /** Generates a random script, with which shell-subset.test.ts compares the simulated shell with bash. */
 export function shellScript(choose: Chooser): string {
   // bash 5.2 fails on some here-documents inside `$(...)`, so they occur only at the top level.
-  const document = `cat <<${choose.word(`END 'END' -END`)} | cat; echo next\n\t${parameter(choose)} "\\$a" '\\x' \\\nb\nEND\n`;
-  return `${prelude(choose)}${choose.maybe(document)}${choose.many(1, 3, () => randomCommand(choose, 2, []), '; ')}; p $? "$a" "$b" $n`;
+  const hereDocument = `cat <<${choose.word(`END 'END' -END`)} | cat; echo next\n\t${parameter(choose)} "\\$a" '\\x' \\\nb\nEND\n`;
+  return `${prelude(choose)}${choose.maybe(hereDocument)}${choose.many(1, 3, () => randomCommand(choose, 2, []), '; ')}; p $? "$a" "$b" $n`;
 }
 
 /**

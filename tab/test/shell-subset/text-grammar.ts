@@ -62,7 +62,7 @@ export function randomConversion(choose: Chooser, letters: string): string {
   return `%${flags}${choose.one('', String(choose.integer(1, 12)))}${precision}${letter}`;
 }
 
-export function decimal(choose: Chooser): string {
+export function randomDecimal(choose: Chooser): string {
   const digits = () => String(choose.integer(0, 10 ** choose.integer(1, 6)));
   return choose.one(
     digits,

@@ -22,7 +22,7 @@ export interface DashboardOptions {
  * Implements `kubelab dashboard`: prints a sign-in link to the dashboard. With `open`, also opens the link in
  * the browser.
  */
-export async function dashboard(
+export async function printDashboardLink(
   host: CommandHost,
   dataDirectory: string,
   { open, kubeconfig, port }: DashboardOptions,

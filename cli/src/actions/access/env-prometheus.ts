@@ -10,7 +10,7 @@ import type { CommandHost } from '../../host/command-host.js';
  * Prints a prometheus.yml that scrapes all components. Its paths and addresses are valid on the user's
  * machine, even if this command runs in a container.
  */
-export async function envPrometheus(host: CommandHost, dataDirectory: string): Promise<void> {
+export async function printPrometheusConfig(host: CommandHost, dataDirectory: string): Promise<void> {
   const { cluster } = await requireCluster(host.world, dataDirectory);
   const { relativeTo, path: pki } = locationOnHost(host, cluster, 'pki');
   if (relativeTo === 'home')

@@ -5,7 +5,7 @@ import { shellPathOnHost } from '../../features/access/machine-paths.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** Prints shell exports for `eval "$(kubelab env)"`. The values are for the host, not for a container. */
-export async function env(
+export async function printEnv(
   host: CommandHost,
   dataDirectory: string,
   tool: 'kubectl' | 'etcdctl',

@@ -38,8 +38,8 @@ const endpointInstance = { name: 'endpoint-0', index: 0, description: descriptio
 async function explainEndpointDown(host: CommandHost, knownCluster: KnownCluster): Promise<void> {
   const address = reachableAddress(knownCluster.cluster, endpointInstance, 'wire');
   if ((await probeForFailure(host.world, address, knownCluster.tls)) === undefined) return;
-  const { dockerRemedies } = await import('../../features/compose/docker-remedy.js');
-  for (const line of await dockerRemedies(host, knownCluster, ({ kind }) => kind === 'endpoint'))
+  const { findDockerRemedies } = await import('../../features/compose/docker-remedy.js');
+  for (const line of await findDockerRemedies(host, knownCluster, ({ kind }) => kind === 'endpoint'))
     host.terminal.progress(line);
 }
 

@@ -36,8 +36,8 @@ export async function printServiceUrls(
   const ingressService = clusterObjects.services.find((service) => keyOf(service) === ingressServiceKey);
   const urls = serviceUrls({ ...requested, ingressService, inContainers: clusterObjects.inContainers });
   const scopeText = allNamespaces ? 'any namespace' : `the namespace ${namespace}`;
-  const empty = requested.services.map(keyOf).filter((service) => clusterObjects.empty.includes(service));
-  const warnings = formatEmptyServices(empty).map((line) => adaptQuotedCommands(host, dataDirectory, line));
+  const withoutEndpoints = requested.services.map(keyOf).filter((service) => clusterObjects.withoutEndpoints.includes(service));
+  const warnings = formatEmptyServices(withoutEndpoints).map((line) => adaptQuotedCommands(host, dataDirectory, line));
   if (name !== undefined && urls.length === 0) {
     for (const line of warnings) host.terminal.progress(line);
     if (requested.services.length > 0)
@@ -51,7 +51,7 @@ export async function printServiceUrls(
     throw new UsageError(`there is no Service or Ingress ${name} in ${scopeText}`);
   }
   const marked = urls.map((url) =>
-    url.type !== 'Ingress' && empty.includes(`${url.namespace}/${url.name}`)
+    url.type !== 'Ingress' && withoutEndpoints.includes(`${url.namespace}/${url.name}`)
       ? { ...url, withoutEndpoints: true }
       : url,
   );
@@ -74,7 +74,7 @@ async function readObjects(host: CommandHost, dataDirectory: string) {
     return {
       services,
       ingresses,
-      empty: await servicesWithoutEndpoints(client, services),
+      withoutEndpoints: await servicesWithoutEndpoints(client, services),
       inContainers: cluster.containers === true,
     };
   }).catch((error: unknown) => {

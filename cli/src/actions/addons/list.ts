@@ -11,7 +11,7 @@ import type { CommandHost } from '../../host/command-host.js';
  */
 export function listAddons(host: CommandHost, dataDirectory: string, output: 'table' | 'json'): Promise<void> {
   return withApi(host, dataDirectory, async (client) => {
-    const addons = await Promise.all(addonNames.map((name) => describe(host, client, name)));
+    const addons = await Promise.all(addonNames.map((name) => describeAddon(host, client, name)));
     if (output === 'json') return host.terminal.print(JSON.stringify(addons, undefined, 2));
     const rows = addons.map((addon) => [
       addon.name,
@@ -29,7 +29,7 @@ export function listAddons(host: CommandHost, dataDirectory: string, output: 'ta
   });
 }
 
-async function describe({ world, root }: CommandHost, client: Client, name: AddonName) {
+async function describeAddon({ world, root }: CommandHost, client: Client, name: AddonName) {
   const { description, ranWith = null } = addonCatalogue[name];
   const addonObjects = await readAddonObjects(world.disk, root, name);
   const present = (await fetchExisting(client, addonObjects)).filter((object) => belongsToAddon(name, object));

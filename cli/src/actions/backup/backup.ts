@@ -83,7 +83,7 @@ async function save(
   const gaps = () => saver.gaps.toArray();
   const archiveBytes = await writeAtomically(
     path,
-    writeArchive({ manifest, snapshot, volumes: saver.entries(volumesToSave), gaps }),
+    writeArchive({ manifest, snapshot, volumes: saver.readEntries(volumesToSave), gaps }),
   );
   for (const note of saver.notes.toArray()) terminal.progress(`note: ${note}`);
   for (const gap of gaps()) terminal.progress(`warning: ${gap}`);

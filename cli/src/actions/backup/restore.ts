@@ -74,13 +74,13 @@ async function restoreInto(
     `Replace all objects of the cluster in ${where} with ${describeBackup(backup)}? Later changes will be lost.`,
   );
   const lock = isClusterRunning ? undefined : await lockForRestore(host, cluster.dataDirectory);
-  const facts = {
+  const backupInfo = {
     name: describeBackup(backup),
     isOfThisVersion: backup.archive.manifest?.version === host.version,
     minors: plan.minors,
   };
   const driver = isClusterRunning
-    ? new RunningClusterDriver(host, known, facts)
+    ? new RunningClusterDriver(host, known, backupInfo)
     : stoppedClusterDriver(host, cluster);
   try {
     // Removes a backup left by an interrupted first start. Otherwise the next start would restore that stale

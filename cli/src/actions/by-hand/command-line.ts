@@ -5,7 +5,7 @@ import { type Instance, programOf } from '@kubelab/topology';
 import { type Flag, formatFlag } from '../../features/by-hand/plan.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-const helpMsMax = 60_000;
+const helpTimeoutMs = 60_000;
 const helpBytesMax = 1 << 16;
 /** Longer flags push their explanation to the right instead of widening the column. */
 const columnWidthMax = 56;
@@ -14,7 +14,7 @@ const columnWidthMax = 56;
  * Reads each flag's description from the component's `--help` output, so that the descriptions are never out
  * of date.
  */
-export async function flagDescriptions(
+export async function readFlagDescriptions(
   host: CommandHost,
   { description }: Instance,
 ): Promise<Map<string, string>> {
@@ -23,7 +23,7 @@ export async function flagDescriptions(
     args: [programOf(description.kind), '--help'],
     env: host.childEnv,
     workingDirectory: host.root,
-    timeoutMs: helpMsMax,
+    timeoutMs: helpTimeoutMs,
     outputBytesMax: helpBytesMax,
   });
   const flagMatches = new TextDecoder()
@@ -33,7 +33,7 @@ export async function flagDescriptions(
 }
 
 /** Returns the program, and a line for each flag with its meaning. */
-export function explainedLines(
+export function formatAnnotatedCommand(
   terminal: Terminal,
   { description }: Instance,
   flags: readonly Flag[],

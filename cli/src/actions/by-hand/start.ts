@@ -2,13 +2,13 @@ import { addressText, type ClusterOptions, kubectlAddress } from '@kubelab/super
 import { environmentOf } from '@kubelab/supervisor/processes';
 import { styled, UsageError } from '@kubelab/terminal';
 import { type Instance, programOf } from '@kubelab/topology';
-import type { Facts } from '../../features/by-hand/contract.js';
+import type { ClusterFacts } from '../../features/by-hand/contract.js';
 import { changeCluster, linesOf, logPaths, requireByHand } from '../../features/by-hand/folder.js';
 import { observeMachine, queryInstance } from '../../features/by-hand/observe.js';
 import {
   type Flag,
   firstNode,
-  flagsByHand,
+  buildComponentFlags,
   formatFlag,
   requireInstance,
   shortPath,
@@ -17,7 +17,7 @@ import {
 import { factsOf, quorumProblem, startProblem } from '../../features/by-hand/problems.js';
 import { startCommand } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { explainedLines, flagDescriptions, formatShellCommand } from './command-line.js';
+import { formatAnnotatedCommand, readFlagDescriptions, formatShellCommand } from './command-line.js';
 import { printHint } from './hint.js';
 
 const readyMsMax = 120_000;
@@ -49,12 +49,12 @@ async function registerComponent(
   host: CommandHost,
   originalCluster: ClusterOptions,
   instance: Instance,
-  facts: Facts,
+  facts: ClusterFacts,
 ) {
   const obstacle = startProblem(facts, factsOf(facts, instance.name));
   if (obstacle !== undefined) throw new UsageError(obstacle);
   const cluster = await changeCluster(host, originalCluster.dataDirectory, (latest) => withInstance(latest, instance));
-  const flags = flagsByHand(cluster, instance, { root: host.root, pageHost: host.env.KUBELAB_PAGE_HOST });
+  const flags = buildComponentFlags(cluster, instance, { root: host.root, pageHost: host.env.KUBELAB_PAGE_HOST });
   return { cluster, flags };
 }
 
@@ -90,13 +90,13 @@ async function startComponent(host: CommandHost, originalCluster: ClusterOptions
   // Flags are explained only at a component's first start.
   if (!isAdded || isLearner) {
     terminal.print(styled(terminal, 'bold', `${name}: ${description.about}`));
-    for (const line of explainedLines(terminal, instance, flags, await flagDescriptions(host, instance)))
+    for (const line of formatAnnotatedCommand(terminal, instance, flags, await readFlagDescriptions(host, instance)))
       terminal.print(line);
   }
   const quorumLoss =
     description.kind === 'etcd-raft' ? quorumProblem(await observeMachine(host, cluster)) : undefined;
   const role = await untilReady(host, cluster, instance, {
-    hasEnded: () => hasExited,
+    hasExited: () => hasExited,
     responseIsEnough: quorumLoss !== undefined,
   });
   if (quorumLoss !== undefined)
@@ -113,9 +113,9 @@ export async function untilReady(
   cluster: ClusterOptions,
   instance: Instance,
   {
-    hasEnded = () => false,
+    hasExited = () => false,
     responseIsEnough = false,
-  }: { hasEnded?: () => boolean; responseIsEnough?: boolean } = {},
+  }: { hasExited?: () => boolean; responseIsEnough?: boolean } = {},
 ): Promise<string> {
   const { clock, timers } = host.world;
   const { name } = instance;
@@ -123,7 +123,7 @@ export async function untilReady(
   while (clock.monotonicMs() < deadlineAtMs) {
     const response = await queryInstance(host, cluster, instance, requestTimeoutMs);
     if (response !== undefined && (response.ready || responseIsEnough)) return response.role;
-    if (hasEnded()) {
+    if (hasExited()) {
       const [reason = 'it printed no error'] = await linesOf(host, logPaths(cluster, name).errors);
       throw new UsageError(`${name} exited: ${reason}`);
     }

@@ -121,9 +121,9 @@ async function versionOf(
   // Applies no default version here: with Docker Swarm, the volumes may hold an older cluster although this
   // folder is new, and Compose files of kubelab 0.12 and earlier do not pass a version.
   if (existingCluster === undefined && (options.anyAddress || env[versionVariable] === undefined)) return requestedVersion;
-  const deletion = options.anyAddress ? "'s volumes and folder" : " with 'docker compose down --volumes'";
+  const deletionHint = options.anyAddress ? "'s volumes and folder" : " with 'docker compose down --volumes'";
   return chooseVersion(requestedVersion, existingCluster, {
-    remedy: `Unset ${versionVariable}, or delete the cluster${deletion}`,
+    remedy: `Unset ${versionVariable}, or delete the cluster${deletionHint}`,
     printNote: (line) => terminal.print(line),
   });
 }

@@ -9,7 +9,7 @@ import {
 import {
   createContainerDriver,
   copyKeys,
-  hasMoved,
+  hasAddressChanged,
   isReconfigured,
   renewContainerCertificate,
   startContainerSupervisor,
@@ -74,7 +74,7 @@ export async function superviseContainers(
     specs: components(cluster),
     address: { host: '0.0.0.0', port: supervisorContainer.port },
     api: apiUrl(cluster),
-    hasMoved: (name) => hasMoved(net, name),
+    hasAddressChanged: (name) => hasAddressChanged(net, name),
     lacksContainer,
     reissue,
     setVersion: async (kubernetesVersion) => {
@@ -102,10 +102,10 @@ export async function superviseContainers(
   if ((await Promise.race([interrupted, supervisor.untilReady()])) !== 'interrupted') {
     slowStartTimer.cancel();
     await printComposeWelcome(host, knownCluster, world.clock.nowMs() - (await startTimeMs(host, knownCluster, sinceMs)));
-    const directory = host.env.KUBELAB_HEALTH_DIRECTORY;
+    const healthDirectory = host.env.KUBELAB_HEALTH_DIRECTORY;
     const { log } = context.telemetry;
-    if (directory !== undefined)
-      keepHealthFiles({ directory, name: supervisorContainer.host, running: { ready: () => true }, log });
+    if (healthDirectory !== undefined)
+      keepHealthFiles({ directory: healthDirectory, name: supervisorContainer.host, running: { ready: () => true }, log });
     const stop = new AbortController();
     await Promise.race([
       interrupted,
@@ -185,7 +185,7 @@ function printComposeWelcome(host: CommandHost, knownCluster: KnownCluster, took
     tookMs,
     kubeconfigCommand: `export KUBECONFIG=${shellPathOnHost(host, knownCluster.cluster, 'kubeconfig')}`,
     suggestions,
-    ending:
+    stopHint:
       "Run these in the checkout (on Windows: .\\kubelab). 'docker compose stop' stops the cluster and keeps its state.",
   });
 }

@@ -34,7 +34,7 @@ export async function openExercise(
   const live = new LiveLine(terminal);
   const createCaller = (engine: WireClient): ExerciseCaller => ({
     call: (method, head) => callChaos(engine, method, head),
-    stream: (method, head) => eventsOf(engine, method, head),
+    stream: (method, head) => streamSetUpEvents(engine, method, head),
     patch: createPatcher(api),
     onStep: (step, stepCount) => live.show(step === 0 ? 'cleaning up' : `setting up: step ${step} of ${stepCount}`),
     backup:
@@ -75,7 +75,7 @@ async function readSource(host: CommandHost, nameOrPath: string): Promise<Exerci
   }
 }
 
-async function* eventsOf(engine: WireClient, method: string, head: object): AsyncGenerator<SetUpEvent> {
+async function* streamSetUpEvents(engine: WireClient, method: string, head: object): AsyncGenerator<SetUpEvent> {
   const options = { deadlineMs: Number.POSITIVE_INFINITY };
   for await (const message of engine.openStream(method, { head, payload: noBytes }, options)) {
     if (!isEvent(message.head)) throw new Error('chaos-0 sent a malformed set-up step');

@@ -28,7 +28,7 @@ export interface FailoverFlags extends AppFlags {
  * Returns a catch handler that rethrows file errors with the given exit code. Exit code 1 is reserved for a
  * failed test.
  */
-export function exitWith(code: number): (error: unknown) => never {
+export function rethrowWithExitCode(code: number): (error: unknown) => never {
   return (error) => {
     if (error instanceof DiskError) throw new UsageError(diskErrorText(error), code);
     throw error instanceof UserFileError ? new UsageError(error.message, code) : error;
@@ -104,7 +104,7 @@ export async function publishReport(
       await world.disk
         .makeDirectory(dirname(path))
         .then(() => world.disk.writeFileAtomic(path, text, { mode: 0o644 }))
-        .catch(exitWith(exitCodes['setup-failed']));
+        .catch(rethrowWithExitCode(exitCodes['setup-failed']));
     }
     terminal.progress(`Report: ${join(flags.report, 'report.html')}`);
   }

@@ -1,4 +1,4 @@
-import { hyphenated } from '@kubelab/chaos';
+import { toKebabCase } from '@kubelab/chaos';
 import { waitForAbort } from '@kubelab/world';
 import { withOverrides } from '../../features/failover/cluster/config.js';
 import { exitCodes, type FailoverTest } from '../../features/failover/contract.js';
@@ -15,7 +15,7 @@ import {
   applyFlags,
   formatCommandLine,
   createProgressPrinter,
-  exitWith,
+  rethrowWithExitCode,
   type FailoverFlags,
   publishReport,
   readSource,
@@ -42,9 +42,9 @@ export interface NewClusterFlags
 export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags): Promise<number> {
   if (flags.plan !== undefined)
     return writePlan(host, flags, formatCommandLine(host, ['test', '--scenario', flags.plan])).catch(
-      exitWith(exitCodes.invalid),
+      rethrowWithExitCode(exitCodes.invalid),
     );
-  const test = await readTest(host, flags).catch(exitWith(exitCodes.invalid));
+  const test = await readTest(host, flags).catch(rethrowWithExitCode(exitCodes.invalid));
   const overrides = clusterFlags.flatMap((name) =>
     flags[name] === undefined ? [] : [[name, String(flags[name])] as const],
   );
@@ -53,7 +53,7 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
     ...(flags.scenario === undefined ? appArguments(flags) : ['--scenario', flags.scenario]),
     ...(flags.strict ? ['--strict'] : []),
     ...(flags.manifests ?? []).flatMap((path) => ['--manifests', path]),
-    ...overrides.flatMap(([name, value]) => [`--${hyphenated(name)}`, value]),
+    ...overrides.flatMap(([name, value]) => [`--${toKebabCase(name)}`, value]),
   ]);
   const configuredTest = withOverrides(test, Object.fromEntries(overrides));
   const parent = host.resolvePath(flags.directory ?? (host.env.TMPDIR || defaultDirectory));

@@ -12,7 +12,7 @@ import {
   applyFlags,
   formatCommandLine,
   createProgressPrinter,
-  exitWith,
+  rethrowWithExitCode,
   type FailoverFlags,
   publishReport,
   readSource,
@@ -27,7 +27,7 @@ export async function runScenarioOrTest(
   dataDirectory: string,
   flags: Omit<ScenarioOptions, 'scenario'> & FailoverFlags,
 ): Promise<number> {
-  const exitAsInvalid = exitWith(exitCodes.invalid);
+  const exitAsInvalid = rethrowWithExitCode(exitCodes.invalid);
   const { scenario, plan } = flags;
   const formatRunCommand = (...args: string[]): string =>
     `${formatCommandLine(host, ['scenario', 'run', ...args])}${clusterFlag(host.dataDirectory, dataDirectory)}`;

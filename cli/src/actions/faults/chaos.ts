@@ -103,7 +103,7 @@ export async function chaosHeal(
       host.terminal.print(JSON.stringify(response, null, 2));
       return response.notHealed.length === 0 ? 0 : 1;
     }
-    for (const healed of response.healed) host.terminal.print(`${healed} healed`);
+    for (const healedId of response.healed) host.terminal.print(`${healedId} healed`);
     for (const failure of response.notHealed) host.terminal.print(`${failure.id} not healed: ${failure.why}`);
     if (response.healed.length + response.notHealed.length === 0)
       host.terminal.print(id === undefined ? 'no fault was active' : `${id} has already ended`);

@@ -17,7 +17,7 @@ export class LessonPresenter {
   readonly #wrapper: string | undefined;
   /** Resolves with a line of the learner's input, or undefined if there is no input or after Ctrl-C. */
   readonly #readLine: () => Promise<string | undefined>;
-  #openQuestion: { readonly lesson: Lesson; readonly expected: string } | undefined;
+  #openQuestion: { readonly lesson: Lesson; readonly prediction: string } | undefined;
 
   constructor(
     { terminal, env }: Pick<CommandHost, 'terminal' | 'env'>,
@@ -38,17 +38,17 @@ export class LessonPresenter {
     const prompt =
       ask === undefined ? 'Press Enter to continue.' : 'Type your prediction, or just press Enter.';
     this.#terminal.progress(prompt);
-    const expected = (await this.#readLine()) ?? '';
-    this.#openQuestion = { lesson, expected: expected.trim() };
+    const prediction = (await this.#readLine()) ?? '';
+    this.#openQuestion = { lesson, prediction: prediction.trim() };
   }
 
   /** Prints the correct answer to the pending question, and commands to verify it. */
   revealAnswer(): void {
-    const { lesson, expected } = this.#openQuestion ?? {};
+    const { lesson, prediction } = this.#openQuestion ?? {};
     this.#openQuestion = undefined;
     if (lesson?.answer === undefined) return;
     this.#print('');
-    if (expected !== undefined && expected !== '') this.#print(`You expected: ${expected}`);
+    if (prediction !== undefined && prediction !== '') this.#print(`You expected: ${prediction}`);
     this.#print(...wrapText(`Answer: ${lesson.answer}`, width));
     if (lesson.look !== undefined)
       this.#print(

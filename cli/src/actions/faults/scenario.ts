@@ -127,11 +127,11 @@ function showEvent(terminal: Terminal, live: LiveLine, event: ScenarioEvent): vo
 export async function listLabs(
   host: CommandHost,
   dataDirectory: string,
-  { output, ...engine }: EngineOptions & { readonly output: 'text' | 'json' },
+  { output, ...engineOptions }: EngineOptions & { readonly output: 'text' | 'json' },
 ): Promise<void> {
-  await withEngine(host, dataDirectory, engine, async (client) => {
+  await withEngine(host, dataDirectory, engineOptions, async (client) => {
     const labs = await fetchLabs(client);
-    const summaries = labs.map(({ outline: _forLearners, ...summary }) => summary);
+    const summaries = labs.map(({ outline: _outline, ...summary }) => summary);
     const lines =
       output === 'json'
         ? [JSON.stringify(summaries, null, 2)]

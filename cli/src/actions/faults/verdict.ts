@@ -31,7 +31,7 @@ export function verdict(host: CommandHost, dataDirectory: string, options: Verdi
       action === 'start' ? liveMethods.start : action === 'stop' ? liveMethods.stop : liveMethods.status;
     const head = clients === undefined ? {} : { clients };
     let report = reportOf((await client.request(method, { head, payload: noBytes }, { deadlineMs })).head);
-    if (options.follow && action !== 'stop') report = await follow(host, client, options, report);
+    if (options.follow && action !== 'stop') report = await followVerdict(host, client, options, report);
     else print(host.terminal, report, options.output);
     await writeCounterexampleDiagram(host, report, options.picture);
     if (report.state === 'violated') return 1;
@@ -39,7 +39,7 @@ export function verdict(host: CommandHost, dataDirectory: string, options: Verdi
   });
 }
 
-async function follow(
+async function followVerdict(
   host: CommandHost,
   client: WireClient,
   options: VerdictOptions,

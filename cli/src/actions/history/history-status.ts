@@ -32,11 +32,11 @@ export function formatHistoryStatus(terminal: Terminal, status: HistoryStatus): 
     bytesText(bytesMax),
     oldestMs === undefined ? '-' : formatTime(oldestMs),
   ]);
-  const hours = status.ageMaxMs / 3_600_000;
+  const retentionHours = status.ageMaxMs / 3_600_000;
   const lines = [
     ...table(terminal, ['PART', 'SIZE', 'LIMIT', 'OLDEST RECORD'], rows),
     '',
-    `The oldest records are removed when a part reaches its size limit, or after ${hours} ${hours === 1 ? 'hour' : 'hours'}.`,
+    `The oldest records are removed when a part reaches its size limit, or after ${retentionHours} ${retentionHours === 1 ? 'hour' : 'hours'}.`,
     ...formatGaps(terminal, gaps),
   ];
   if (unreached.length > 0)

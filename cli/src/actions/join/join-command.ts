@@ -74,10 +74,10 @@ function joinSteps(
   }: { readonly token: BootstrapToken; readonly caPem: string; readonly nodes: readonly Node[] },
 ): JoinSteps {
   const publicKey = new X509Certificate(caPem).publicKey.export({ type: 'spki', format: 'der' });
-  const hash = createHash('sha256').update(publicKey).digest('hex');
+  const caKeyHash = createHash('sha256').update(publicKey).digest('hex');
   return {
     network: networkCommands(joinNetwork, nodes),
-    join: `kubeadm join ${joinNetwork.endpoint} --token ${token.id}.${token.secret} --discovery-token-ca-cert-hash sha256:${hash}`,
+    join: `kubeadm join ${joinNetwork.endpoint} --token ${token.id}.${token.secret} --discovery-token-ca-cert-hash sha256:${caKeyHash}`,
     kubeProxy: `kube-proxy --kubeconfig /etc/kubernetes/kubelet.conf --cluster-cidr ${joinNetwork.podRange}`,
   };
 }

@@ -45,9 +45,9 @@ export async function down(
     return 'damaged' as const;
   });
   if (cluster === undefined) {
-    const hasCompose = await world.disk.exists(clusterPaths(dataDirectory).compose);
-    if (isComposeRunning || (hasCompose && options.wipe)) throw onlyDocker;
-    terminal.print(hasCompose ? stopWithDockerAdvice : `there is no cluster in ${dataDirectory}`);
+    const hasComposeFolder = await world.disk.exists(clusterPaths(dataDirectory).compose);
+    if (isComposeRunning || (hasComposeFolder && options.wipe)) throw onlyDocker;
+    terminal.print(hasComposeFolder ? stopWithDockerAdvice : `there is no cluster in ${dataDirectory}`);
     if (options.wipe) await requireKubelabDirectory(host, dataDirectory);
     return;
   }

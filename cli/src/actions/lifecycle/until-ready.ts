@@ -34,10 +34,10 @@ function isOptional(component: ComponentStatus, components: readonly ComponentSt
  * Waits for the cluster during `kubelab up`, printing each component as it becomes ready. Throws UsageError
  * if a required component cannot start.
  */
-export const untilReady: typeof followStart = (world, terminal, ...rest) =>
-  withOverloadNotice({ world, terminal }, followStart(world, terminal, ...rest));
+export const untilReady: typeof watchStartup = (world, terminal, ...rest) =>
+  withOverloadNotice({ world, terminal }, watchStartup(world, terminal, ...rest));
 
-async function followStart(
+async function watchStartup(
   world: Pick<World, 'clock' | 'disk' | 'timers'>,
   terminal: Terminal,
   progress: RunningCluster['progress'],
@@ -45,7 +45,7 @@ async function followStart(
   listActiveFaults: () => Promise<readonly string[]> = async () => [],
 ): Promise<void> {
   const printedNames = new Set<string>();
-  const elapsed = () => world.clock.monotonicMs() - startedMs;
+  const readElapsedMs = () => world.clock.monotonicMs() - startedMs;
   const deadline = new LoadAwareDeadline(world, progressDeadlineMs);
   let readyCount = 0;
   let lastBlockedAtMs = 0;
@@ -58,8 +58,8 @@ async function followStart(
     for (const component of components.filter(({ name, ready }) => ready && !printedNames.has(name))) {
       printedNames.add(component.name);
       deadline.renew();
-      lastReadyAtMs = elapsed();
-      const seconds = (elapsed() / 1000).toFixed(1).padStart(5);
+      lastReadyAtMs = readElapsedMs();
+      const seconds = (readElapsedMs() / 1000).toFixed(1).padStart(5);
       const role = component.role === '' ? '' : styled(terminal, 'dim', ` (${component.role})`);
       terminal.progress(`${seconds} s  ${styled(terminal, 'green', 'ready')}  ${component.name}${role}`);
     }
@@ -68,17 +68,17 @@ async function followStart(
     const needed = unreadyComponents.filter((component) => !isOptional(component, components));
     const crashingComponent = needed.find(isBroken);
     if (crashingComponent !== undefined) throw new UsageError(`${crashingComponent.name} cannot start: ${lastErrorOf(crashingComponent)}`);
-    if (needed.length > 0 || unreadyComponents.length === 0) lastBlockedAtMs = elapsed();
-    else if (unreadyComponents.every(isBroken) || elapsed() - lastBlockedAtMs > stragglerMs) {
+    if (needed.length > 0 || unreadyComponents.length === 0) lastBlockedAtMs = readElapsedMs();
+    else if (unreadyComponents.every(isBroken) || readElapsedMs() - lastBlockedAtMs > stragglerMs) {
       for (const component of unreadyComponents) terminal.progress(warningAbout(component));
       return;
     }
     // A fault injected in the previous run may keep components down. Healing it needs a running cluster, so
     // `up` succeeds with a warning.
-    const isStuck = unreadyComponents.length > 0 && elapsed() - lastReadyAtMs > stragglerMs;
+    const isStuck = unreadyComponents.length > 0 && readElapsedMs() - lastReadyAtMs > stragglerMs;
     const faults = isStuck ? await listActiveFaults() : [];
     if (faults.length > 0) return terminal.progress(faultWarning(unreadyComponents, faults));
-    if (await deadline.hasPassed()) throw notReadyError(status, elapsed());
+    if (await deadline.hasPassed()) throw notReadyError(status, readElapsedMs());
     if (status === undefined || readyCount === previousReadyCount) await world.timers.sleep(pollMs);
   }
 }

@@ -85,13 +85,13 @@ export async function up(
   });
   stopOnProcessExit(world, lifetime, runningCluster);
   try {
-    const exited = done.then(() => {
+    const earlyExit = done.then(() => {
       throw new UsageError('the cluster was stopped during startup');
     });
-    const faults = () => storedFaults(world, cluster.dataDirectory);
+    const listFaults = () => storedFaults(world, cluster.dataDirectory);
     await Promise.race([
-      exited,
-      untilReady(world, terminal, (readyCount) => runningCluster.progress(readyCount), startedMs, faults),
+      earlyExit,
+      untilReady(world, terminal, (readyCount) => runningCluster.progress(readyCount), startedMs, listFaults),
     ]);
   } catch (error) {
     await runningCluster.shutdown();
@@ -213,7 +213,7 @@ export async function upDetached(
     outputPath,
     detached: true,
   });
-  const exited = child.exited.then(async () => {
+  const earlyExit = child.exited.then(async () => {
     throw new UsageError((await readLines(world, outputPath)).at(-1) ?? 'the cluster exited during startup');
   });
   const context = host.wireContext('kubelab');
@@ -226,8 +226,8 @@ export async function upDetached(
         return undefined; // The supervisor is not ready yet. `exited` reports if it has failed.
       }
     };
-    const faults = () => storedFaults(world, cluster.dataDirectory);
-    await Promise.race([exited, untilReady(world, terminal, progress, startedMs, faults)]);
+    const listFaults = () => storedFaults(world, cluster.dataDirectory);
+    await Promise.race([earlyExit, untilReady(world, terminal, progress, startedMs, listFaults)]);
   } catch (error) {
     // A process that cannot start exits on its own. Make sure that it is gone before this command returns.
     child.kill('SIGTERM');
@@ -293,10 +293,10 @@ async function printUpWelcome(
     ...commonSuggestions(kubelab),
     ...(hasDashboard(cluster) ? [[`${kubelab} dashboard --open`, 'open the dashboard'] as const] : []),
   ];
-  const ending = options.detached
+  const stopHint = options.detached
     ? `The cluster is running in the background. Check it with '${kubelab} status', stop it with '${kubelab} down'.`
     : 'Ctrl-C stops the cluster and keeps its state.';
-  await printWelcome(host.terminal, knownCluster, { tookMs: options.tookMs, kubeconfigCommand, suggestions, ending });
+  await printWelcome(host.terminal, knownCluster, { tookMs: options.tookMs, kubeconfigCommand, suggestions, stopHint });
   if (options.unavailable.length > 0)
     host.terminal.progress(
       `note: not available here: ${options.unavailable.join(', ')}. Run '${kubelab} doctor' for details.`,

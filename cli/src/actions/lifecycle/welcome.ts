@@ -12,7 +12,7 @@ export interface Welcome {
   /** The commands that are suggested under "Try:". */
   readonly suggestions: readonly SuggestedCommand[];
   /** Says how to stop the cluster. */
-  readonly ending: string;
+  readonly stopHint: string;
 }
 
 /** Returns the commands to try with every cluster. `kubelab` is their prefix, such as `./kubelab`. */
@@ -28,7 +28,7 @@ export const hasDashboard = (cluster: ClusterOptions): boolean =>
 export async function printWelcome(
   terminal: Terminal,
   knownCluster: KnownCluster,
-  { tookMs, kubeconfigCommand, suggestions, ending }: Welcome,
+  { tookMs, kubeconfigCommand, suggestions, stopHint }: Welcome,
 ): Promise<void> {
   const bold = (text: string) => styled(terminal, 'bold', text);
   const width = Math.max(...suggestions.map(([command]) => command.length));
@@ -44,7 +44,7 @@ export async function printWelcome(
     'Try:',
     ...suggestions.map(([command, description]) => `  ${command.padEnd(width)}  # ${description}`),
     '',
-    ending,
+    stopHint,
   ];
   for (const line of lines) terminal.print(line);
 }

@@ -18,7 +18,7 @@ const timeOfDay = (timeMs: number) => new Date(timeMs).toISOString().slice(11, 2
 export class LogPrinter {
   readonly #terminal: Terminal;
   readonly #format: LogFormat;
-  #day: string;
+  #currentDay: string;
   #buffer = '';
   /** In the format `raw`, the container and stream whose incomplete line was printed last. */
   #partialLineSource: string | undefined;
@@ -26,7 +26,7 @@ export class LogPrinter {
   constructor(terminal: Terminal, format: LogFormat, nowMs: number) {
     this.#terminal = terminal;
     this.#format = format;
-    this.#day = dayOf(nowMs);
+    this.#currentDay = dayOf(nowMs);
   }
 
   async print(entries: readonly LogEntry[]): Promise<void> {
@@ -44,9 +44,9 @@ export class LogPrinter {
   }
 
   #bufferLine(line: LogLine): void {
-    const day = this.#format === 'text' ? dayOf(line.timeMs) : this.#day;
-    if (day !== this.#day) this.note(`${day} (UTC)`);
-    this.#day = day;
+    const day = this.#format === 'text' ? dayOf(line.timeMs) : this.#currentDay;
+    if (day !== this.#currentDay) this.note(`${day} (UTC)`);
+    this.#currentDay = day;
     const source = `${line.namespace}/${line.pod}/${line.container} ${line.stream}`;
     if (this.#partialLineSource !== undefined && this.#partialLineSource !== source) {
       this.#buffer += '\n';

@@ -2,7 +2,7 @@ import type { Change } from '@kubelab/supervisor/control';
 import {
   type ChangeState,
   checkAddition,
-  follow,
+  followChange,
   parseChangeState,
   type Session,
   withChangeSession,
@@ -55,9 +55,9 @@ export function finishChanges(host: CommandHost, dataDirectory: string): Promise
 
 async function completeChange(session: Session, state: ChangeState): Promise<void> {
   const { action, names, stage } = state;
-  if (stage === 'follow') for (const name of names) await follow({ ...session, action }, name);
+  if (stage === 'follow') for (const name of names) await followChange({ ...session, action }, name);
   if (
-    await session.docker?.finished(
+    await session.docker?.removeDeparted(
       encodeChangeState({ ...state, stage: stage === 'leave' ? stage : 'followed' }),
     )
   )

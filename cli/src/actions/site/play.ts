@@ -34,7 +34,7 @@ export async function testCustomMaterial(
   builtSite: BuiltSite,
 ): Promise<void> {
   const tests = [
-    ...(exercises === undefined ? [] : await exerciseTests(disk, exercises)),
+    ...(exercises === undefined ? [] : await loadExerciseTests(disk, exercises)),
     ...(labs === undefined ? [] : await labTests(disk, labs)),
   ];
   let failureCount = 0;
@@ -55,7 +55,7 @@ export async function testCustomMaterial(
     );
 }
 
-async function exerciseTests(disk: Disk, folder: string): Promise<MaterialTest[]> {
+async function loadExerciseTests(disk: Disk, folder: string): Promise<MaterialTest[]> {
   const tests: MaterialTest[] = [];
   for (const file of await disk.list(folder)) {
     const name = /^([^.].*)\.ya?ml$/.exec(file)?.[1];

@@ -123,8 +123,8 @@ async function missingFolders(disk: Disk, folder: string): Promise<string[]> {
 async function removeEarlierAssets(disk: Disk, folder: string): Promise<void> {
   const fileNames = await disk.list(folder);
   if (!fileNames.includes(assetListFile)) return;
-  const earlier = new Set((await readUserFile(disk, join(folder, assetListFile))).split(/\r?\n/));
-  for (const name of fileNames) if (earlier.has(name)) await disk.remove(join(folder, name));
+  const previousAssets = new Set((await readUserFile(disk, join(folder, assetListFile))).split(/\r?\n/));
+  for (const name of fileNames) if (previousAssets.has(name)) await disk.remove(join(folder, name));
 }
 
 /**

@@ -15,12 +15,12 @@ export function formatObjectHistory(
   const dim = (text: string) => styled(terminal, 'dim', text);
   const dayOf = (timeMs: number) => new Date(timeMs).toISOString().slice(0, 10);
   const lines: string[] = [];
-  let day = dayOf(nowMs);
+  let currentDay = dayOf(nowMs);
   for (const [index, revision] of revisions.entries()) {
     const { timeMs, because: directCause, firstCause, user } = revision;
-    if (timeMs !== null && dayOf(timeMs) !== day) {
-      day = dayOf(timeMs);
-      lines.push(dim(day));
+    if (timeMs !== null && dayOf(timeMs) !== currentDay) {
+      currentDay = dayOf(timeMs);
+      lines.push(dim(currentDay));
     }
     if (revision.followsGap) lines.push(`${indent}(writes are missing here: no apiserver has reported them)`);
     const author = styled(terminal, 'bold', authorOf(revision).padEnd(width));

@@ -39,8 +39,8 @@ export class TraceMerger {
    * Whether a message matched the filter, but was not printed because it is routine traffic, such as a
    * heartbeat.
    */
-  #hidden = false;
-  #hint = '';
+  #hasHiddenMatch = false;
+  #lastHint = '';
   /** The time of the first message, if the limit has cut off earlier ones. */
   shownSinceMs = 0;
 
@@ -72,21 +72,21 @@ export class TraceMerger {
     if (this.#filter.limit === 0) return;
     if (this.#printed > 0 || this.#pending.some((record) => this.#isVisible(record))) return;
     const hint = this.#noOutputHint();
-    if (hint !== this.#hint) this.#host.terminal.progress(hint);
-    this.#hint = hint;
+    if (hint !== this.#lastHint) this.#host.terminal.progress(hint);
+    this.#lastHint = hint;
   }
 
   #noOutputHint(): string {
     const { follow, about } = this.#filter;
     if (about?.kind.kind === 'Service')
       return `no connection${follow ? ' yet' : ''}. ${unrecordedConnectionsHint}`;
-    if (this.#hidden || this.#pending.length > 0)
+    if (this.#hasHiddenMatch || this.#pending.length > 0)
       return follow ? 'no other messages yet' : `there were only ${routineDescription}; --all shows them`;
     return `no message matches${follow ? ' yet' : ''}; ${this.#seenMessages.hint(this.#filter)}`;
   }
 
   /** Returns a date prefix for a stored message that is not from today. */
-  #dateOf({ timeMs }: MessageRecord): string {
+  #datePrefix({ timeMs }: MessageRecord): string {
     const isToday = Math.floor(timeMs / dayMs) === Math.floor(this.#host.world.clock.nowMs() / dayMs);
     return isToday || this.#filter.follow ? '' : `${new Date(timeMs).toISOString().slice(0, 10)} `;
   }
@@ -117,13 +117,13 @@ export class TraceMerger {
     const dueRecords = sortByTime(this.#pending.filter((record) => record.timeMs <= settled));
     this.#pending = this.#pending.filter((record) => record.timeMs > settled);
     const visibleRecords = dueRecords.filter((record) => this.#isVisible(record));
-    this.#hidden ||= visibleRecords.length < dueRecords.length;
+    this.#hasHiddenMatch ||= visibleRecords.length < dueRecords.length;
     for (const record of visibleRecords) {
       if (this.#printed >= (this.#filter.limit ?? Number.POSITIVE_INFINITY)) return;
       const { terminal } = this.#host;
       const { output } = this.#filter;
       const lines = this.#bodyPrinter.linesOf(terminal, record, output) ?? [
-        output === 'json' ? JSON.stringify(record) : this.#dateOf(record) + formatRecord(terminal, record),
+        output === 'json' ? JSON.stringify(record) : this.#datePrefix(record) + formatRecord(terminal, record),
       ];
       if (lines.length === 0) continue;
       for (const line of lines) terminal.print(line);

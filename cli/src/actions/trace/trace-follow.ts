@@ -48,7 +48,7 @@ export async function followMessages(
   }));
   const componentNames = targets.map(({ name }) => name);
   const live = new LiveMessages(componentNames);
-  const feed = {
+  const feedOptions = {
     method: 'debug.messages',
     contentsOf: filter.bodies ? componentNames : undefined,
     sinceMs: clock.nowMs(),
@@ -63,7 +63,7 @@ export async function followMessages(
         if (!filter.bodies || 'content' in record) merger.add(record);
       return Math.max(0, ...batch.map(({ timeMs }) => timeMs));
     };
-    return readFeed(timers, client, { take, ...feed });
+    return readFeed(timers, client, { take, ...feedOptions });
   });
   const checkConnections = createConnectionMonitor(targets, {
     lost: (name) => {
@@ -81,9 +81,9 @@ export async function followMessages(
     terminal.progress('no component is responding: the cluster has stopped');
     stop.abort();
   }, settleMs / 2);
-  const hint = timers.setInterval(() => merger.explainNoOutput(), noticeDelayMs);
+  const hintTimer = timers.setInterval(() => merger.explainNoOutput(), noticeDelayMs);
   await Promise.all(readers);
-  hint.cancel();
+  hintTimer.cancel();
   tick.cancel();
   merger.flush(true);
   await Promise.all(targets.map(({ client }) => client.close()));

@@ -4,7 +4,7 @@ import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { NoHistoryError, withHistory } from '../../cluster/history-client.js';
 import { parseObjectName } from '../../cluster/named-object.js';
 import { clusterOf, isListening } from '../../cluster/running-cluster.js';
-import { historyOf, writeSpanOf } from '../../features/trace/object-history.js';
+import { describeRevisions, writeSpanOf } from '../../features/trace/object-history.js';
 import type { StoredState } from '../../features/trace/object-states.js';
 import {
   readTimeline,
@@ -42,7 +42,7 @@ export async function traceObject(
     );
     return readTimeline({ host, cluster, options, history: undefined });
   });
-  const revisions = historyOf(states, spans, location.group === '' && location.resource === 'secrets');
+  const revisions = describeRevisions(states, spans, location.group === '' && location.resource === 'secrets');
   const traces = traceIdsOf(states)
     .slice(0, tracesMax)
     .map((id) => spans.filter(({ traceId }) => traceId === id));

@@ -36,8 +36,8 @@ export async function traceReplay(host: CommandHost, options: ReplayOptions): Pr
   for (const entry of entries) {
     const lines = player.formatEntry(entry);
     if (lines.length === 0) continue;
-    const dueMs = replayStartMs + (entry.t - (firstEntry?.t ?? 0)) / options.speed;
-    const waitMs = dueMs - clock.monotonicMs();
+    const dueAtMs = replayStartMs + (entry.t - (firstEntry?.t ?? 0)) / options.speed;
+    const waitMs = dueAtMs - clock.monotonicMs();
     if (waitMs > batchWindowMs) await pause(timers, waitMs, stop.signal);
     if (stop.signal.aborted) return 0;
     for (const line of lines) host.terminal.print(line);

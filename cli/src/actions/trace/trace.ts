@@ -42,7 +42,7 @@ export async function trace(
     const pod = targetObject?.kind.kind === 'Pod' && !filter.bodies ? `${targetObject.namespace}/${targetObject.name}` : undefined;
     const take = merger.add.bind(merger);
     const traffic =
-      pod && readPodTraffic({ context, knownCluster, queries, pod, forever: follow, signal, take, warn });
+      pod && readPodTraffic({ context, knownCluster, queries, pod, follow: follow, signal, take, warn });
     if (follow) {
       await Promise.all([followMessages(host, { context, knownCluster, filter, merger, stop }), traffic]);
       return;

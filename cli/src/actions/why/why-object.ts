@@ -68,13 +68,13 @@ function formatFinding(finding: Finding, isCurrent: boolean): string[] {
   });
   if (lastLogLine !== undefined) lines.push(`Last log line: ${lastLogLine}`);
   if (state !== 'works' && !isProblem(finding))
-    return isCurrent ? [...lines, ...expectedLines(finding)] : lines;
+    return isCurrent ? [...lines, ...noProblemLines(finding)] : lines;
   for (const change of changes) lines.push(...formatChange(changeTitle(change, state), change));
   const remedy = remedyOf(state === 'waiting' ? { ...finding, changes: [] } : finding);
   return remedy === undefined ? lines : [...lines, remedy];
 }
 
-function expectedLines({ state, changes }: Finding): string[] {
+function noProblemLines({ state, changes }: Finding): string[] {
   if (state === 'waiting') return ['No problem found so far: this is a normal step of a start or rollout.'];
   return [
     'No problem found: the spec asks for this state.',

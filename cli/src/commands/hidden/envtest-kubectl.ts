@@ -1,6 +1,6 @@
 import type { AddCommand } from '../../flags/add-command.js';
 
-export const addEnvtestKubectlCommand: AddCommand = (program, host, _data, withExitCode) => {
+export const addEnvtestKubectlCommand: AddCommand = (program, host, _getDataDirectory, withExitCode) => {
   program
     .command('envtest-kubectl', { hidden: true })
     .description("run the built-in kubectl with a test suite's kubeconfig")

@@ -10,7 +10,7 @@ import { UsageError } from '@kubelab/terminal';
 import { descriptionOf } from '@kubelab/topology';
 import type { CommandHost } from '../../host/command-host.js';
 import { readKubeconfig } from '../kubeconfig/read.js';
-import { dashboardToken, hasHttpDashboard } from './dashboard-token.adapter.js';
+import { requestDashboardToken, hasHttpDashboard } from './dashboard-token.adapter.js';
 
 /** Returns a one-time sign-in link to the dashboard. */
 export async function dashboardLink({ cluster, tls }: KnownCluster): Promise<string> {
@@ -18,7 +18,7 @@ export async function dashboardLink({ cluster, tls }: KnownCluster): Promise<str
     throw new UsageError("this cluster has no dashboard; add it with 'kubelab add dashboard'");
   const instance = { name: 'dashboard-0', index: 0, description: descriptionOf('dashboard') };
   const { host, port } = reachableAddress(cluster, instance, 'secure');
-  const token = await dashboardToken(tls, host, port);
+  const token = await requestDashboardToken(tls, host, port);
   return `http://${addressText(machineAddress(cluster, instance, 'plain'))}/login?token=${token}`;
 }
 
@@ -30,7 +30,7 @@ export async function linkFromKubeconfig(
 ): Promise<string> {
   const { server, tls } = await readKubeconfig(host, path);
   const securePort = port ?? ports(Number(server.port)).dashboardSecure.port;
-  const token = await dashboardToken(tls, server.hostname, securePort);
+  const token = await requestDashboardToken(tls, server.hostname, securePort);
   const httpOrigin = `http://${server.hostname}:${securePort + 1}`;
   const origin = (await hasHttpDashboard(httpOrigin))
     ? httpOrigin

@@ -7,7 +7,7 @@ const httpTimeoutMs = 2_000;
 const responseBytesMax = 64 * 1024;
 
 /** Requests a one-time token for the dashboard. The token signs in as the user of the client certificate. */
-export function dashboardToken(
+export function requestDashboardToken(
   tls: Pick<TlsMaterial, 'caPem' | 'certPem' | 'keyPem'>,
   host: string,
   port: number,

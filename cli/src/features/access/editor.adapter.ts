@@ -11,17 +11,17 @@ export async function editInTerminal(host: CommandHost, fileName: string, text: 
   const { env, world } = host;
   const isWindows = host.platform === 'win32';
   const editor = env.KUBE_EDITOR || env.EDITOR || (isWindows ? 'notepad' : 'vi');
-  const folder = host.resolvePath(`${env.TMPDIR || env.TEMP || '/tmp'}/kubectl-edit-${world.random.uuid()}`);
-  const path = `${folder}/${fileName}`;
-  const defined = Object.entries(env).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
+  const tempFolder = host.resolvePath(`${env.TMPDIR || env.TEMP || '/tmp'}/kubectl-edit-${world.random.uuid()}`);
+  const path = `${tempFolder}/${fileName}`;
+  const envEntries = Object.entries(env).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
   const [shell, args] = isWindows
     ? ['cmd', ['/c', ...editor.split(' '), path]]
     : ['/bin/sh', ['-c', `${editor} "$1"`, 'sh', path]];
-  const remove = () => rmSync(folder, { recursive: true, force: true });
+  const remove = () => rmSync(tempFolder, { recursive: true, force: true });
   return withCleanUp(remove, async () => {
-    await world.disk.makeDirectory(folder, { private: true });
+    await world.disk.makeDirectory(tempFolder, { private: true });
     await world.disk.writeFileAtomic(path, text, { mode: 0o600 });
-    if ((await host.runForeground(shell, args, Object.fromEntries(defined))) !== 0)
+    if ((await host.runForeground(shell, args, Object.fromEntries(envEntries))) !== 0)
       throw new KubectlError(
         `there was a problem with the editor "${editor}"; set EDITOR to use another one`,
       );

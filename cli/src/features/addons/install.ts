@@ -41,8 +41,8 @@ export function withAddonLabel(object: KubeObject, name: AddonName): KubeObject 
 }
 
 export function applyObjects(host: CommandHost, client: Client, objects: readonly KubeObject[]): Promise<void> {
-  const until = async (description: string, holds: () => Promise<boolean>) => {
-    if (!(await pollUntil(host, controllerTimeoutMs, holds)))
+  const until = async (description: string, condition: () => Promise<boolean>) => {
+    if (!(await pollUntil(host, controllerTimeoutMs, condition)))
       throw new UsageError(`timed out waiting until ${description}; see 'kubelab status'`);
   };
   const sourced = objects.map((object) => ({ object, file: undefined }));
@@ -77,8 +77,8 @@ export async function untilReady(
     return addonState.state === 'ready';
   });
   if (isReady) return;
-  const details = `kubectl describe pods -n ${addonNamespace} -l ${addonLabel}=${name}`;
+  const describeCommand = `kubectl describe pods -n ${addonNamespace} -l ${addonLabel}=${name}`;
   throw new UsageError(
-    `${name} is not ready after ${timeoutMs / 1_000} s: ${reasons.join('; ')}. It stays enabled; see '${details}'`,
+    `${name} is not ready after ${timeoutMs / 1_000} s: ${reasons.join('; ')}. It stays enabled; see '${describeCommand}'`,
   );
 }

@@ -9,7 +9,7 @@ import { UsageError } from '@kubelab/terminal';
 import { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError } from '@kubelab/world';
 import type { OpenFile } from './files.adapter.js';
 
-const format = 1;
+const formatVersion = 1;
 const entryNames = {
   manifest: 'backup.json',
   snapshot: 'snapshot.db',
@@ -56,29 +56,29 @@ export interface Archive {
   readonly gaps: readonly string[];
 }
 
-function headerOf(path: string, sizeBytes: number, mtimeSeconds: number): Buffer {
+function buildFileHeader(path: string, sizeBytes: number, mtimeSeconds: number): Buffer {
   return tarHeader({ path, type: 'file', mode: 0o600, uid: 0, gid: 0, mtimeSeconds, sizeBytes });
 }
 
 function trailerOf(digest: string): Buffer {
   const digestLine = Buffer.from(`${digest}\n`);
-  return Buffer.concat([headerOf(entryNames.checksum, digestLine.length, 0), digestLine], trailerBytes);
+  return Buffer.concat([buildFileHeader(entryNames.checksum, digestLine.length, 0), digestLine], trailerBytes);
 }
 
 export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');
-  for await (const chunk of entriesOf(content)) {
+  for await (const chunk of generateEntries(content)) {
     hash.update(chunk);
     yield chunk;
   }
   yield trailerOf(hash.digest('hex'));
 }
 
-async function* entriesOf({ manifest, snapshot, volumes, gaps }: ArchiveContent): AsyncGenerator<Uint8Array> {
-  const manifestBytes = Buffer.from(encodeDocument(format, manifest, 2));
+async function* generateEntries({ manifest, snapshot, volumes, gaps }: ArchiveContent): AsyncGenerator<Uint8Array> {
+  const manifestBytes = Buffer.from(encodeDocument(formatVersion, manifest, 2));
   const mtimeSeconds = Date.parse(manifest.created) / 1_000;
-  yield Buffer.concat([headerOf(entryNames.manifest, manifestBytes.length, mtimeSeconds), manifestBytes, padding(manifestBytes.length)]);
-  yield headerOf(entryNames.snapshot, snapshot.bytes, mtimeSeconds);
+  yield Buffer.concat([buildFileHeader(entryNames.manifest, manifestBytes.length, mtimeSeconds), manifestBytes, padding(manifestBytes.length)]);
+  yield buildFileHeader(entryNames.snapshot, snapshot.bytes, mtimeSeconds);
   yield* snapshot.chunks;
   yield padding(snapshot.bytes);
   yield* volumes;
@@ -88,7 +88,7 @@ async function* entriesOf({ manifest, snapshot, volumes, gaps }: ArchiveContent)
       .join(''),
   );
   if (gapsContent.length > 0)
-    yield Buffer.concat([headerOf(entryNames.gaps, gapsContent.length, mtimeSeconds), gapsContent, padding(gapsContent.length)]);
+    yield Buffer.concat([buildFileHeader(entryNames.gaps, gapsContent.length, mtimeSeconds), gapsContent, padding(gapsContent.length)]);
 }
 
 /** Reads and checks the whole file, except for the content of its snapshot. Rejects with UsageError. */
@@ -143,7 +143,7 @@ async function readManifest(file: OpenFile): Promise<BackupManifest> {
   const { version, created, withVolumes } = decodeDocument(
     file.path,
     Buffer.concat(parts, sizeBytes),
-    format,
+    formatVersion,
   );
   if (typeof version !== 'string' || typeof created !== 'string' || Number.isNaN(Date.parse(created)))
     throw new TarError(`${entryNames.manifest} lacks the version or the time`);

@@ -48,10 +48,10 @@ export async function openFile(path: string): Promise<OpenFile> {
   const handle = await open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch(
     rethrowAsUsageError(`read ${path}`),
   );
-  const file = await fileOf(path, handle);
+  const file = await toOpenFile(path, handle);
   const leadingHex = Buffer.from(await file.read(0, 8)).toString('hex');
   if (leadingHex.startsWith(gzipMagic))
-    return fileOf(path, await withHandle(handle, () => gunzipToTempFile(path, handle)));
+    return toOpenFile(path, await withHandle(handle, () => gunzipToTempFile(path, handle)));
   const [program] = Object.entries(unsupportedMagics).find(([, magic]) => leadingHex.startsWith(magic)) ?? [];
   if (program === undefined) return file;
   await file.close();
@@ -85,7 +85,7 @@ async function gunzipToTempFile(path: string, packed: FileHandle): Promise<FileH
   }
 }
 
-async function fileOf(path: string, handle: FileHandle): Promise<OpenFile> {
+async function toOpenFile(path: string, handle: FileHandle): Promise<OpenFile> {
   const handleError = rethrowAsUsageError(`read ${path}`);
   const stats = await handle.stat();
   if (!stats.isFile()) {

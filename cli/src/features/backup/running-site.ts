@@ -128,12 +128,12 @@ export class RunningClusterDriver implements RestoreDriver {
     );
     const apiservers = working.filter(({ kind }) => kind === 'apiserver').map(({ name }) => name);
     // Restarts leader-elected components, which cache old state, such as a ReplicaSet's expected pods.
-    const elected = working.filter(({ kind }) => descriptionOf(kind).elected).map(({ name }) => name);
+    const leaderElectedNames = working.filter(({ kind }) => descriptionOf(kind).usesLeaderElection).map(({ name }) => name);
     // A backup of another version also restarts the apiservers, which create their built-in objects at start.
     const { isOfThisVersion, minors } = this.#backup;
     const restarted =
-      isOfThisVersion && minors.saved === minors.newMinor ? elected : [...apiservers, ...elected];
-    this.#componentsToAwait = [...apiservers, ...elected, ...(killsPods ? this.#nodes : [])];
+      isOfThisVersion && minors.saved === minors.newMinor ? leaderElectedNames : [...apiservers, ...leaderElectedNames];
+    this.#componentsToAwait = [...apiservers, ...leaderElectedNames, ...(killsPods ? this.#nodes : [])];
     await Promise.all([
       this.#controlComponents('restart', restarted, {
         text: 'restarts the components that have cached the old state',

@@ -77,8 +77,8 @@ async function downloadSnapshot(caller: ComponentCaller, member: string, seriali
     }
     if (received !== bytes) throw new CallFailed(`${member} sent ${received} of ${bytes} bytes; try again`);
   }
-  const damaged = () => new CallFailed(`${member} sent a damaged snapshot; try again`);
-  return { member, revision, bytes, chunks: verifyTrailingHash(readChunks(), damaged) };
+  const damagedError = () => new CallFailed(`${member} sent a damaged snapshot; try again`);
+  return { member, revision, bytes, chunks: verifyTrailingHash(readChunks(), damagedError) };
 }
 
 /**

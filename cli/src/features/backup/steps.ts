@@ -85,14 +85,14 @@ export async function runRestore(
   interrupted.addEventListener('abort', () =>
     progress('the restore cannot be undone, so it continues; a second Ctrl-C leaves it unfinished'),
   );
-  const highest = Math.max(keys.revision, await site.revision());
+  const highestRevision = Math.max(keys.revision, await site.revision());
   try {
     progress('stop the old etcd cluster');
     await runAllToCompletion(members, (name) => site.member(name).fence(id));
     await site.halt({ killsPods: volumes.length > 0 });
     if (volumes.length > 0) progress(`replace the data of ${counted(volumes.length, 'volume')}`);
     for (const { path, node } of volumes) await site.volumes(node).install(path);
-    const store = { members: plan.members, revision: nextRevision(highest, clock.nowMs()) };
+    const store = { members: plan.members, revision: nextRevision(highestRevision, clock.nowMs()) };
     progress(
       `create a new etcd cluster of ${counted(Object.keys(plan.members).length, 'member')}, after revision ${store.revision}`,
     );

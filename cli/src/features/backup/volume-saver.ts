@@ -45,8 +45,8 @@ export class VolumeSaver {
   }
 
   /** Rejects with UsageError if a node is down. */
-  async *entries(volumes: readonly PersistentVolume[]): AsyncGenerator<Uint8Array> {
-    for (const volume of volumes) yield* this.#entriesOf(volume);
+  async *readEntries(volumes: readonly PersistentVolume[]): AsyncGenerator<Uint8Array> {
+    for (const volume of volumes) yield* this.#readVolume(volume);
     if (volumes.length === 0) return;
     const staying = (await this.#source.present()).filter((volume) => !isBeingDeleted(volume));
     const remainingNames = new Set(staying.map(({ metadata }) => metadata.name));
@@ -55,7 +55,7 @@ export class VolumeSaver {
         this.gaps.add(`${titleOf(volume)}: it was deleted during the backup, so its data may be missing`);
   }
 
-  async *#entriesOf(volume: PersistentVolume): AsyncGenerator<Uint8Array> {
+  async *#readVolume(volume: PersistentVolume): AsyncGenerator<Uint8Array> {
     const { nodes, respondingNodes, isFolderShared, read } = this.#source;
     const [path, volumeNode, title] = [archivePathOf(volume), nodeOf(volume), titleOf(volume)];
     const gaps = isBeingDeleted(volume) ? this.notes : this.gaps;

@@ -58,7 +58,7 @@ export async function stepInside(dataDirectory: string, step: string, volume: st
   if (process.send === undefined) throw new UsageError("'kubelab restore' starts this command", 2);
   const send = (message: object) =>
     new Promise((sent) => process.send?.(message, undefined, undefined, sent));
-  async function* entries() {
+  async function* receiveEntries() {
     for (;;) {
       const response = new Promise((resolve) => process.once('message', resolve));
       await send({ next: true });
@@ -70,7 +70,7 @@ export async function stepInside(dataDirectory: string, step: string, volume: st
   const folders = localVolumes(dataDirectory);
   const work =
     step === 'stage'
-      ? folders.stage(volume, entries())
+      ? folders.stage(volume, receiveEntries())
       : folders[step === 'install' || step === 'provide' ? step : 'unstage'](volume);
   await work.then(
     (result) => send({ result: result ?? 0 }),

@@ -8,7 +8,7 @@
  */
 import type { ComponentKind } from '@kubelab/supervisor/cluster';
 
-export interface Facts {
+export interface ClusterFacts {
   /** All components that the cluster can have, in the order of their kinds. */
   readonly components: readonly ComponentFacts[];
   /** A defect of the CA or of the `admin` certificate, which prevents connecting to any component. */

@@ -1,4 +1,4 @@
-// Collects the current state (`Facts`) of a cluster that the user assembles manually with `kubelab by-hand`.
+// Collects the current state (`ClusterFacts`) of a cluster that the user assembles manually with `kubelab by-hand`.
 
 import { ApiError, deploymentKind, nodeKind, type Pod, podKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
@@ -19,11 +19,11 @@ import type { TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
 import { findCertificateDefect } from './certificate-defect.js';
-import type { ComponentFacts, Facts, Reply } from './contract.js';
+import type { ComponentFacts, ClusterFacts, Reply } from './contract.js';
 import { linesOf, logPaths, requireByHand } from './folder.js';
 import { isListening } from './listening.adapter.js';
 import { withAllComponents, isAdded, manifestPath, possibleInstances, requireInstance } from './plan.js';
-import { dependencyProblem, problemsOf } from './problems.js';
+import { findDependencyProblem, problemsOf } from './problems.js';
 import { findComponentProcesses } from './processes.adapter.js';
 
 /** The timeout for a component's response. A process that has just started must open its port within it. */
@@ -38,14 +38,14 @@ export const loadAdminTls = (
  * Inspects files, processes and ports. Sends no requests, so the result has no component statuses and no API
  * objects.
  */
-export async function observeMachine(host: CommandHost, cluster: ClusterOptions): Promise<Facts> {
+export async function observeMachine(host: CommandHost, cluster: ClusterOptions): Promise<ClusterFacts> {
   const defects = await findCertificateDefects(host, cluster);
   const processes = await findComponentProcesses(cluster.dataDirectory);
   const components = possibleInstances(cluster).map(async (instance): Promise<ComponentFacts> => {
     const { name } = instance;
     const pid = processes.find((candidate) => candidate.name === name)?.pid;
     const isStatic = await host.world.disk.exists(manifestPath(cluster, name));
-    const errors = pid === undefined && !isStatic ? await linesOf(host, logPaths(cluster, name).errors) : [];
+    const errorLines = pid === undefined && !isStatic ? await linesOf(host, logPaths(cluster, name).errors) : [];
     return {
       name,
       kind: instance.description.kind,
@@ -55,14 +55,14 @@ export async function observeMachine(host: CommandHost, cluster: ClusterOptions)
       pid,
       certificateDefect: defects.get(name),
       takenPort: pid === undefined ? await findTakenPort(cluster, instance) : undefined,
-      lastError: errors.find((line) => line.includes(name)) ?? errors.at(-1),
+      lastError: errorLines.find((line) => line.includes(name)) ?? errorLines.at(-1),
     };
   });
   return { components: await Promise.all(components), operatorDefect: defects.get(adminName) };
 }
 
 /** Like observeMachine(), but also queries the running components and the API. */
-export async function observe(host: CommandHost, cluster: ClusterOptions): Promise<Facts> {
+export async function observe(host: CommandHost, cluster: ClusterOptions): Promise<ClusterFacts> {
   const facts = await observeMachine(host, cluster);
   if (facts.operatorDefect !== undefined) return facts;
   const components = await Promise.all(
@@ -87,7 +87,7 @@ export async function requireKind(
   const facts = await observeMachine(host, cluster);
   const problem = facts.operatorDefect
     ? problemsOf(facts)[0]
-    : dependencyProblem(facts, 'this command', [kind]);
+    : findDependencyProblem(facts, 'this command', [kind]);
   if (problem !== undefined) throw new UsageError(problem);
   return cluster;
 }
@@ -152,7 +152,7 @@ export async function withApi<T>(
   );
 }
 
-function observeObjects(host: CommandHost, cluster: ClusterOptions): Promise<Facts['objects']> {
+function observeObjects(host: CommandHost, cluster: ClusterOptions): Promise<ClusterFacts['objects']> {
   // Reads from the apiserver's watch cache, which works without an etcd quorum.
   const cacheOptions = { resourceVersion: '0' };
   const callOptions = { deadlineMs: responseTimeoutMs };

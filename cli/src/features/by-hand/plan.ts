@@ -59,8 +59,8 @@ export function withInstance(
 }
 
 export function layoutOf(cluster: ClusterOptions): ClusterLayout {
-  const defaults = processDeployment(cluster);
-  return { ...defaults, peersIn: 'flagsAndFile', settings: { ...defaults.settings, supervisor: undefined } };
+  const defaultLayout = processDeployment(cluster);
+  return { ...defaultLayout, peersIn: 'flagsAndFile', settings: { ...defaultLayout.settings, supervisor: undefined } };
 }
 
 export type Flag = readonly [name: string, value: string | true];
@@ -80,14 +80,14 @@ export function shortPath(root: string, path: string): string {
 }
 
 /** Returns the flags for a process that is started in `root`. */
-export function flagsByHand(cluster: ClusterOptions, instance: Instance, options: LaunchOptions): Flag[] {
-  const defaults = layoutOf(cluster);
+export function buildComponentFlags(cluster: ClusterOptions, instance: Instance, options: LaunchOptions): Flag[] {
+  const defaultLayout = layoutOf(cluster);
   const layout: ClusterLayout = {
-    ...defaults,
-    pki: shortPath(options.root, defaults.pki),
-    dataDirectory: (component) => shortPath(options.root, defaults.dataDirectory(component)),
+    ...defaultLayout,
+    pki: shortPath(options.root, defaultLayout.pki),
+    dataDirectory: (component) => shortPath(options.root, defaultLayout.dataDirectory(component)),
     listen: (component, port) => {
-      const address = defaults.listen(component, port);
+      const address = defaultLayout.listen(component, port);
       const isDashboardHttp = component.description.kind === 'dashboard' && port === 'plain';
       return isDashboardHttp && options.pageHost ? address.replace('127.0.0.1', options.pageHost) : address;
     },

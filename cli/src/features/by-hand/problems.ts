@@ -2,7 +2,7 @@
 // for the user that includes the fix.
 
 import { dependenciesOf, descriptionOf } from '@kubelab/topology';
-import type { ComponentFacts, Facts } from './contract.js';
+import type { ComponentFacts, ClusterFacts } from './contract.js';
 import { controlPlaneKinds, firstMember, firstNode } from './plan.js';
 import { progressOf, startCommand } from './steps.js';
 
@@ -10,14 +10,14 @@ const isRunning = ({ pid }: ComponentFacts) => pid !== undefined;
 const logCommand = ({ name, isStatic }: ComponentFacts) =>
   isStatic ? `kubelab kubectl logs -n kube-system ${name}-${firstNode}` : `kubelab by-hand log ${name}`;
 
-export function factsOf({ components }: Facts, name: string): ComponentFacts {
+export function factsOf({ components }: ClusterFacts, name: string): ComponentFacts {
   const match = components.find((component) => component.name === name);
   if (match === undefined) throw new Error(`there are no facts about ${name}`);
   return match;
 }
 
 /** Returns all problems, causes before their consequences. Each sentence ends with the remedy. */
-export function problemsOf(facts: Facts): string[] {
+export function problemsOf(facts: ClusterFacts): string[] {
   if (facts.operatorDefect !== undefined) return [describeCertificateProblem(facts.operatorDefect)];
   const { nextStep, skipped } = progressOf(facts);
   const isInNextStep = ({ name }: ComponentFacts) => nextStep?.command.split(' ').includes(name) === true;
@@ -38,7 +38,7 @@ export function problemsOf(facts: Facts): string[] {
 }
 
 /** Returns the reason why a component would not become ready if it were started now. */
-export function startProblem(facts: Facts, component: ComponentFacts): string | undefined {
+export function startProblem(facts: ClusterFacts, component: ComponentFacts): string | undefined {
   const { name, kind, isAdded } = component;
   const defect = facts.operatorDefect ?? component.certificateDefect;
   if (defect !== undefined) return describeCertificateProblem(defect);
@@ -49,11 +49,11 @@ export function startProblem(facts: Facts, component: ComponentFacts): string | 
       : `${name} is not an etcd member yet and would be ignored: 'kubelab by-hand add-learner ${name}'`;
   // When the control plane runs as static pods, their kubelet must be allowed to start before any apiserver.
   if (name === firstNode && facts.components.some(({ isStatic }) => isStatic)) return undefined;
-  return dependencyProblem(facts, name, dependenciesOf(descriptionOf(kind)));
+  return findDependencyProblem(facts, name, dependenciesOf(descriptionOf(kind)));
 }
 
 /** Returns the reason why these components would not become ready as static pods. */
-export function staticPodProblem(facts: Facts, selectedComponents: readonly ComponentFacts[]): string | undefined {
+export function staticPodProblem(facts: ClusterFacts, selectedComponents: readonly ComponentFacts[]): string | undefined {
   const nonControlPlane = selectedComponents.find(({ kind }) => !controlPlaneKinds.includes(kind));
   if (nonControlPlane !== undefined)
     return `${nonControlPlane.name} is not a control plane component (${controlPlaneKinds.join(', ')})`;
@@ -72,8 +72,8 @@ export function staticPodProblem(facts: Facts, selectedComponents: readonly Comp
  * Returns the reason why `dependent` (a component or command) cannot work: one of the component `kinds` that
  * it needs is not running, or etcd has no quorum.
  */
-export function dependencyProblem(
-  facts: Facts,
+export function findDependencyProblem(
+  facts: ClusterFacts,
   dependent: string,
   kinds: readonly string[],
 ): string | undefined {
@@ -86,15 +86,15 @@ export function dependencyProblem(
   return kinds.length === 0 ? undefined : quorumProblem(facts);
 }
 
-export function quorumProblem({ components }: Facts): string | undefined {
+export function quorumProblem({ components }: ClusterFacts): string | undefined {
   const voters = components.filter(
     ({ kind, isAdded, isLearner }) => kind === 'etcd-raft' && isAdded && !isLearner,
   );
   const needed = Math.floor(voters.length / 2) + 1;
   const runningCount = voters.filter(isRunning).length;
-  const down = voters.find((voter) => !isRunning(voter));
-  if (down === undefined || runningCount >= needed) return undefined;
-  return `etcd has no quorum: it needs ${needed} of ${voters.length} members and has ${runningCount}, so nothing can be written: '${restartCommand(down)}'`;
+  const stoppedVoter = voters.find((voter) => !isRunning(voter));
+  if (stoppedVoter === undefined || runningCount >= needed) return undefined;
+  return `etcd has no quorum: it needs ${needed} of ${voters.length} members and has ${runningCount}, so nothing can be written: '${restartCommand(stoppedVoter)}'`;
 }
 
 const restartCommand = ({ name, isStatic }: ComponentFacts) => startCommand(isStatic ? firstNode : name);
@@ -108,7 +108,7 @@ function portProblem({ name, takenPort }: ComponentFacts): string | undefined {
   return `port ${takenPort}, which ${name} needs, is in use: stop the program that listens on it (see 'ss -ltnp'), or start over with another --port`;
 }
 
-function processProblem(facts: Facts, component: ComponentFacts): string | undefined {
+function processProblem(facts: ClusterFacts, component: ComponentFacts): string | undefined {
   const { name, pid, status, isStatic, isLearner, lastError } = component;
   if (pid === undefined && isStatic)
     return facts.components.some((other) => other.name === firstNode && isRunning(other))
@@ -122,7 +122,7 @@ function processProblem(facts: Facts, component: ComponentFacts): string | undef
     return `${name} is running but not responding. It may be paused, or have certificates from another CA: 'kubelab by-hand kill ${name}', then start it`;
   if (status.ready || quorumProblem(facts) !== undefined) return undefined;
   return (
-    dependencyProblem(facts, name, dependenciesOf(descriptionOf(component.kind))) ??
+    findDependencyProblem(facts, name, dependenciesOf(descriptionOf(component.kind))) ??
     `${name} is not ready; if this persists, check its log: '${logCommand(component)}'`
   );
 }

@@ -1,4 +1,4 @@
-import type { Facts } from './contract.js';
+import type { ClusterFacts } from './contract.js';
 import { controlPlaneKinds } from './plan.js';
 
 /**
@@ -7,7 +7,7 @@ import { controlPlaneKinds } from './plan.js';
 export interface Step {
   readonly title: string;
   /** Returns the next command to run, or undefined if the step is done. */
-  readonly due: (facts: Facts) => string | undefined;
+  readonly nextCommand: (facts: ClusterFacts) => string | undefined;
   /** The consequence of skipping the step. Absent for optional steps. */
   readonly without?: string;
 }
@@ -16,20 +16,20 @@ export const startCommand = (...names: readonly string[]): string =>
   `kubelab by-hand start ${names.join(' ')}`;
 
 const pendingStart =
-  (...names: readonly string[]): Step['due'] =>
+  (...names: readonly string[]): Step['nextCommand'] =>
   ({ components }) => {
     const missingComponents = components.filter(({ name, isAdded }) => names.includes(name) && !isAdded);
     return missingComponents.length === 0 ? undefined : startCommand(...missingComponents.map(({ name }) => name));
   };
 
-function pendingBinding({ objects }: Facts): string | undefined {
+function pendingBinding({ objects }: ClusterFacts): string | undefined {
   if (objects?.hasBoundPod) return undefined;
   return objects?.hasNode
     ? 'kubelab by-hand binding | kubectl create -f -'
     : 'kubelab kubectl apply -f examples/by-hand/node.yaml';
 }
 
-function pendingMemberChange({ components }: Facts): string | undefined {
+function pendingMemberChange({ components }: ClusterFacts): string | undefined {
   const members = components.filter(({ kind }) => kind === 'etcd-raft');
   const learner = members.find(({ isLearner }) => isLearner);
   if (learner !== undefined)
@@ -38,7 +38,7 @@ function pendingMemberChange({ components }: Facts): string | undefined {
   return missingMember && `kubelab by-hand add-learner ${missingMember.name}`;
 }
 
-function pendingStaticPods({ components }: Facts): string | undefined {
+function pendingStaticPods({ components }: ClusterFacts): string | undefined {
   const controlPlane = components.filter(({ kind, isAdded }) => isAdded && controlPlaneKinds.includes(kind));
   const isDone = controlPlane.length > 0 && controlPlane.every(({ isStatic }) => isStatic);
   return isDone ? undefined : 'kubelab by-hand static --all';
@@ -46,42 +46,42 @@ function pendingStaticPods({ components }: Facts): string | undefined {
 
 export const steps: readonly Step[] = [
   // Always done: the facts can only be collected once the certificates exist.
-  { title: 'Certificates', due: () => undefined },
-  { title: 'The store', due: pendingStart('etcd-raft-0'), without: 'no object can be stored' },
-  { title: 'An apiserver', due: pendingStart('apiserver-0'), without: 'there is no API' },
-  { title: 'The dashboard', due: pendingStart('dashboard-0') },
+  { title: 'Certificates', nextCommand: () => undefined },
+  { title: 'The store', nextCommand: pendingStart('etcd-raft-0'), without: 'no object can be stored' },
+  { title: 'An apiserver', nextCommand: pendingStart('apiserver-0'), without: 'there is no API' },
+  { title: 'The dashboard', nextCommand: pendingStart('dashboard-0') },
   {
     title: 'A Deployment',
-    due: ({ objects }) =>
+    nextCommand: ({ objects }) =>
       objects?.hasDeployment ? undefined : 'kubelab kubectl apply -f examples/by-hand/echo.yaml',
   },
   {
     title: 'The controller-manager',
-    due: pendingStart('controller-manager-0'),
+    nextCommand: pendingStart('controller-manager-0'),
     without: 'Deployments get no pods',
   },
-  { title: 'A Binding', due: pendingBinding },
-  { title: 'The scheduler', due: pendingStart('scheduler-0'), without: 'pods are not scheduled' },
-  { title: 'A kubelet', due: pendingStart('node-1'), without: 'no pod runs' },
+  { title: 'A Binding', nextCommand: pendingBinding },
+  { title: 'The scheduler', nextCommand: pendingStart('scheduler-0'), without: 'pods are not scheduled' },
+  { title: 'A kubelet', nextCommand: pendingStart('node-1'), without: 'no pod runs' },
   {
     title: 'kube-proxy',
-    due: pendingStart('kube-proxy-1'),
+    nextCommand: pendingStart('kube-proxy-1'),
     without: 'connections to Services are refused',
   },
-  { title: 'DNS', due: pendingStart('dns-0'), without: 'pods cannot resolve Service names' },
-  { title: 'Three members', due: pendingMemberChange, without: 'etcd fails if a single member fails' },
+  { title: 'DNS', nextCommand: pendingStart('dns-0'), without: 'pods cannot resolve Service names' },
+  { title: 'Three members', nextCommand: pendingMemberChange, without: 'etcd fails if a single member fails' },
   {
     title: 'Two apiservers',
-    due: pendingStart('apiserver-1', 'endpoint-0'),
+    nextCommand: pendingStart('apiserver-1', 'endpoint-0'),
     without: 'kubectl fails if apiserver-0 fails',
   },
   {
     title: 'Standbys',
-    due: pendingStart('controller-manager-1', 'scheduler-1'),
+    nextCommand: pendingStart('controller-manager-1', 'scheduler-1'),
     without: 'the controller-manager and the scheduler have no standby',
   },
-  { title: 'Static pods', due: pendingStaticPods },
-  { title: 'Clean up', due: () => 'kubelab down --wipe' },
+  { title: 'Static pods', nextCommand: pendingStaticPods },
+  { title: 'Clean up', nextCommand: () => 'kubelab down --wipe' },
 ];
 
 export interface PendingStep extends Step {
@@ -90,11 +90,11 @@ export interface PendingStep extends Step {
 }
 
 /** Returns the step after the last completed one, and any required earlier steps that were skipped. */
-export function progressOf(facts: Facts): {
+export function progressOf(facts: ClusterFacts): {
   readonly nextStep: PendingStep | undefined;
   readonly skipped: PendingStep[];
 } {
-  const commands = steps.map(({ due }) => due(facts));
+  const commands = steps.map(({ nextCommand }) => nextCommand(facts));
   const lastDone = commands.lastIndexOf(undefined) + 1;
   const pending = steps.flatMap((step, index) => {
     const command = commands[index];

@@ -11,7 +11,7 @@ export interface PlannedFault {
   /** The name of a member, or `leader` for the leader at that time. */
   readonly target: string;
   /** The duration of a pause or a partition. The supervisor restarts a killed member. */
-  readonly forMs: number;
+  readonly activeMs: number;
   /** For a partition: whether messages to the member, from the member, or both are dropped. */
   readonly direction: 'both' | 'in' | 'out';
 }
@@ -41,11 +41,11 @@ export function planFaults(
     const kind = kinds[random.int(kinds.length)];
     const member = members[random.int(members.length)];
     const target = random.next() < leaderRate ? 'leader' : member;
-    const forMs = faultDurationMs.least + random.next() * faultDurationMs.spread;
+    const activeMs = faultDurationMs.least + random.next() * faultDurationMs.spread;
     const direction = (['both', 'both', 'in', 'out'] as const)[random.int(4)] ?? 'both';
-    if (kind === undefined || target === undefined || atMs + forMs + quietMs > durationMs) break;
-    faults.push({ atMs, kind, target, forMs, direction });
-    atMs += forMs + pauseBetweenMs.least + random.next() * pauseBetweenMs.spread;
+    if (kind === undefined || target === undefined || atMs + activeMs + quietMs > durationMs) break;
+    faults.push({ atMs, kind, target, activeMs, direction });
+    atMs += activeMs + pauseBetweenMs.least + random.next() * pauseBetweenMs.spread;
   }
   return faults;
 }

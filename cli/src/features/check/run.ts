@@ -43,12 +43,12 @@ export interface CheckRequest {
 
 export async function requireReady(supervisor: SupervisorClient): Promise<void> {
   const { components: allComponents } = await supervisor.status();
-  const down = allComponents
+  const unreadyMembers = allComponents
     .filter((component) => component.kind === 'etcd-raft' && !component.ready)
     .map((component) => component.name);
-  if (down.length > 0)
+  if (unreadyMembers.length > 0)
     throw new UsageError(
-      `${down.join(' and ')} not ready: 'kubelab check' needs all etcd members ('kubelab status' shows them)`,
+      `${unreadyMembers.join(' and ')} not ready: 'kubelab check' needs all etcd members ('kubelab status' shows them)`,
     );
 }
 
@@ -121,7 +121,7 @@ export class ConsistencyCheck {
       fault.atMs + startedAtMs,
       fault.untilMs + startedAtMs,
     ]);
-    const leaseBounds = { lateMs: leaseLateMs, earlyMs: leaseEarlyMs, disturbedAtMs };
+    const leaseBounds = { lateMs: leaseLateMs, earlyToleranceMs: leaseEarlyMs, disturbedAtMs };
     const judgement = judge(this.#recorder, leaseBounds);
     const picture = await this.#writeDiagram(judgement.finding?.page);
     const faults = this.#injected;
@@ -161,12 +161,12 @@ export class ConsistencyCheck {
     const resolvedFault = resolveFault(planned, memberNames, leader?.name);
     if (resolvedFault === undefined) return;
     const { fault, what } = resolvedFault;
-    const { kind, forMs } = planned;
-    this.#progress(kind === 'kill' ? what : `${what} for ${(forMs / 1000).toFixed(1)} s`);
+    const { kind, activeMs } = planned;
+    this.#progress(kind === 'kill' ? what : `${what} for ${(activeMs / 1000).toFixed(1)} s`);
     const atMs = this.#elapsedMs();
     try {
       const { id } = await engine.inject(fault, { origin: 'command' });
-      await this.#waitUntil(this.#elapsedMs() + forMs);
+      await this.#waitUntil(this.#elapsedMs() + activeMs);
       // A kill needs no healing, because the supervisor restarts the member. Waiting for the restart backoff
       // would delay the rest of the plan.
       if (kind !== 'kill') await engine.heal(id);
@@ -257,7 +257,7 @@ export class ConsistencyCheck {
       }
     }
     if (revision === undefined)
-      return this.#recorder.fail(
+      return this.#recorder.recordViolation(
         'liveness',
         `no write was acknowledged within ${settleMs / 1000} s after all faults were healed`,
       );
@@ -266,7 +266,7 @@ export class ConsistencyCheck {
     while (laggingWatches().length > 0 && clock.monotonicMs() < untilMs) await timers.sleep(pollMs);
     const late = laggingWatches().filter((watch) => watch.compactRevision === undefined);
     if (late.length > 0)
-      this.#recorder.fail(
+      this.#recorder.recordViolation(
         'watch',
         `${late[0]?.options.name} did not reach revision ${revision} within ${settleMs / 1000} s`,
       );

@@ -2,7 +2,7 @@ import { shellQuote } from '@kubelab/terminal';
 import type { CommandHost } from '../../host/command-host.js';
 import { copyOwnership } from '../../host/owner.adapter.js';
 import {
-  envAddition,
+  envTextToAppend,
   findEnvSetting,
   portPrefixes,
   topologyFileOf,
@@ -42,7 +42,7 @@ export class CheckoutFiles {
       if (!(await disk.exists(`${this.#checkout}/${path}`))) await this.write(path, emptyTopologyFile);
     if (this.#shellComposeFiles() !== '') return;
     const present = await disk.list(this.#checkout);
-    const envLines = envAddition(await this.#readOrEmpty('.env'), await this.#separator(), present);
+    const envLines = envTextToAppend(await this.#readOrEmpty('.env'), await this.#separator(), present);
     if (envLines === '') return;
     // Appending, unlike replacing, preserves the file's owner, mode and links.
     const file = await disk.open(`${this.#checkout}/.env`, { create: true, mode: 0o644 });

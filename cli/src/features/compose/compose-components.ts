@@ -99,7 +99,7 @@ function buildComponentService(layout: ClusterLayout, instance: Instance): Compo
       volumes,
       cap_add: capabilities,
       ...(program === undefined ? {} : { security_opt: hostMountSecurityOptions }),
-      ...(variables === undefined ? {} : { environment: environmentWith(variables) }),
+      ...(variables === undefined ? {} : { environment: buildEnvironment(variables) }),
       ...(machine === undefined
         ? networkFields(layout.topology, name, fixedIp(netExpression, instance), [instance])
         : fieldsOnMachine(machine, instance, volumes)),
@@ -110,7 +110,7 @@ function buildComponentService(layout: ClusterLayout, instance: Instance): Compo
   };
 }
 
-function environmentWith(variables: readonly string[]): Record<string, string> {
+function buildEnvironment(variables: readonly string[]): Record<string, string> {
   return { '<<': '*environment', ...Object.fromEntries(variables.map((name) => [name, `\${${name}:-}`])) };
 }
 

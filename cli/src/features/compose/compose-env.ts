@@ -45,8 +45,8 @@ export function findEnvSetting(text: string, name: string): { value: string; lin
   );
   const lines = text.split(/\r?\n/);
   const line = lines.findLastIndex((candidate) => pattern.test(candidate));
-  const [, double, single, plain] = pattern.exec(lines[line] ?? '') ?? [];
-  return line === -1 ? undefined : { value: double ?? single ?? plain ?? '', line };
+  const [, doubleQuoted, single, plain] = pattern.exec(lines[line] ?? '') ?? [];
+  return line === -1 ? undefined : { value: doubleQuoted ?? single ?? plain ?? '', line };
 }
 
 /**
@@ -54,13 +54,13 @@ export function findEnvSetting(text: string, name: string): { value: string; lin
  * assignment of a variable wins, so existing lines need no editing. `present` lists the file names in the
  * checkout's root.
  */
-export function envAddition(text: string, separator: string, present: readonly string[]): string {
+export function envTextToAppend(text: string, separator: string, present: readonly string[]): string {
   const setting = findEnvSetting(text, 'COMPOSE_FILE');
   const existingDefaults = defaultFiles.flatMap((candidates) => candidates.find((name) => present.includes(name)) ?? []);
-  const extended = (files: string) => withTopologyFile(files, separator, topologyFileExpression);
+  const addTopologyFile = (files: string) => withTopologyFile(files, separator, topologyFileExpression);
   // Recomputes a line that kubelab wrote for the main file alone: the user may have added an override file.
-  const isDefault = setting === undefined || ['', extended(existingDefaults[0] ?? '')].includes(setting.value);
-  const value = extended(isDefault ? existingDefaults.join(separator) : setting.value);
+  const isDefault = setting === undefined || ['', addTopologyFile(existingDefaults[0] ?? '')].includes(setting.value);
+  const value = addTopologyFile(isDefault ? existingDefaults.join(separator) : setting.value);
   // A line in .env can only refer to variables that are defined above it.
   const prefixLine = findEnvSetting(text, 'KUBELAB_PORT_PREFIX')?.line ?? -1;
   if (setting?.value === value && setting.line > prefixLine) return '';

@@ -25,7 +25,7 @@ export async function withDockerRemedy(
   const knownCluster = await selectCluster(host.world, dataDirectory);
   if (knownCluster?.cluster.containers !== true || message.includes('docker compose')) return error;
   if (!components(knownCluster.cluster).some(mayBeCause)) return error;
-  const remedies = await dockerRemedies(host, knownCluster, mayBeCause);
+  const remedies = await findDockerRemedies(host, knownCluster, mayBeCause);
   return remedies.length === 0 ? error : new UsageError([message, ...remedies].join('; '));
 }
 
@@ -33,7 +33,7 @@ export async function withDockerRemedy(
  * Returns recovery advice for each selected component that only Docker can bring back, such as a stopped
  * container.
  */
-export async function dockerRemedies(
+export async function findDockerRemedies(
   host: CommandHost,
   knownCluster: KnownCluster,
   isRelevant: (component: ComponentStatus) => boolean,

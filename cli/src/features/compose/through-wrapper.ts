@@ -5,7 +5,7 @@ import { isRecord, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
 import { findOnPath } from '../../host/find-on-path.js';
 
-const dockerMsMax = 60_000;
+const dockerTimeoutMs = 60_000;
 const outputBytesMax = 2 ** 20;
 
 type Variables = Readonly<Record<string, string>>;
@@ -47,13 +47,13 @@ async function inspectContainer(host: CommandHost, cluster: ClusterOptions, env:
   const command = host.platform === 'win32' ? 'docker' : await findOnPath(host, 'docker');
   if (command === undefined)
     throw new UsageError("this cluster runs in containers, so this needs 'docker' on your PATH");
-  const docker = async (...args: readonly string[]) => {
+  const runDocker = async (...args: readonly string[]) => {
     const options = {
       command,
       args,
       env,
       workingDirectory: host.root,
-      timeoutMs: dockerMsMax,
+      timeoutMs: dockerTimeoutMs,
       outputBytesMax,
     };
     const { exitCode, stdout, stderr } = await host.world.processes.run(options);
@@ -62,9 +62,9 @@ async function inspectContainer(host: CommandHost, cluster: ClusterOptions, env:
   };
   const ports = [supervisorAddress(cluster), ...components(cluster).map(({ listen }) => listen)];
   const [id = ''] = (
-    await docker('ps', '--quiet', ...ports.map(({ port }) => `--filter=publish=${port}`))
+    await runDocker('ps', '--quiet', ...ports.map(({ port }) => `--filter=publish=${port}`))
   ).split('\n');
   if (id === '') throw new UsageError(containersDownAdvice);
-  const [container]: unknown[] = JSON.parse(await docker('inspect', id));
+  const [container]: unknown[] = JSON.parse(await runDocker('inspect', id));
   return isRecord(container) ? container : {};
 }

@@ -49,8 +49,8 @@ export function parseTopologyServices(baseTopology: FileTopology, text: string):
  * reasons.
  */
 export function topologyFile(baseTopology: FileTopology, cluster: Instances, previousServices: TopologyServices): string {
-  const founders = asInitialInstances(cluster);
-  const topology = topologyOfFile({ ...founders, nodePorts: baseTopology.nodePorts });
+  const initialInstances = asInitialInstances(cluster);
+  const topology = topologyOfFile({ ...initialInstances, nodePorts: baseTopology.nodePorts });
   const baseServices = new Map(buildComponentServices(topologyOfFile(baseTopology)).map((service) => [service.name, service]));
   const desiredServices = buildComponentServices(topology);
   const activeNames = desiredServices.map(({ name }) => name);
@@ -64,10 +64,10 @@ export function topologyFile(baseTopology: FileTopology, cluster: Instances, pre
   const services = [
     {
       name: 'set-up',
-      fields: { environment: { [changedTopologyVariable]: serializeTopology(founders) }, volumes },
+      fields: { environment: { [changedTopologyVariable]: serializeTopology(initialInstances) }, volumes },
     },
     { name: 'supervisor', fields: { volumes } },
-    ...desiredServices.flatMap((service) => differenceOf(service, baseServices.get(service.name))),
+    ...desiredServices.flatMap((service) => serviceOverride(service, baseServices.get(service.name))),
     ...removed.map((name) => removedService(name, baseServices.has(name))),
   ];
   return `${fileHeader}
@@ -83,7 +83,7 @@ ${formatServices(services)}${volumesText(['state', ...volumeNames(services)])}`;
  * Returns what the topology file must add to the compose file's service, `baseService`. Only the command and the
  * volumes can differ, when an instance was added again with another size or program.
  */
-function differenceOf(desiredService: ComposeService, baseService: ComposeService | undefined): ComposeService[] {
+function serviceOverride(desiredService: ComposeService, baseService: ComposeService | undefined): ComposeService[] {
   if (baseService === undefined) return [desiredService];
   const { command, volumes } = desiredService.fields;
   return String(command) === String(baseService.fields.command)

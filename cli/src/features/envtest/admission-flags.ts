@@ -21,23 +21,23 @@ const unsupportedPlugins = splitWords(`AlwaysDeny AlwaysPullImages DenyServiceEx
  */
 export function readPlugins(flags: GoFlags<ApiserverFlag>, warn: Warn): Map<string, boolean> {
   const only = flags.getList('admission-control');
-  const enabled = flags.getList('enable-admission-plugins');
-  const disabled = flags.getList('disable-admission-plugins');
-  if (only.length > 0 && enabled.length + disabled.length > 0)
+  const enabledPlugins = flags.getList('enable-admission-plugins');
+  const disabledPlugins = flags.getList('disable-admission-plugins');
+  if (only.length > 0 && enabledPlugins.length + disabledPlugins.length > 0)
     throw new UsageError(
       '--admission-control cannot be used with --enable-admission-plugins or --disable-admission-plugins',
       2,
     );
   const supportedPlugins = [...onByDefault, ...offByDefault];
-  for (const name of [...only, ...enabled, ...disabled]) {
+  for (const name of [...only, ...enabledPlugins, ...disabledPlugins]) {
     if (!supportedPlugins.includes(name) && !unsupportedPlugins.includes(name))
       throw new UsageError(`there is no admission plugin '${name}'`, 2);
-    if (enabled.includes(name) && disabled.includes(name))
+    if (enabledPlugins.includes(name) && disabledPlugins.includes(name))
       throw new UsageError(`the admission plugin ${name} is both enabled and disabled`, 2);
   }
-  const requestedPlugins = only.length > 0 ? only : [...onByDefault, ...enabled];
+  const requestedPlugins = only.length > 0 ? only : [...onByDefault, ...enabledPlugins];
   for (const name of requestedPlugins)
     if (unsupportedPlugins.includes(name)) warn(`the admission plugin ${name} has no effect in kubelab`);
-  const plugins = new Map(supportedPlugins.map((name) => [name, requestedPlugins.includes(name) && !disabled.includes(name)]));
+  const plugins = new Map(supportedPlugins.map((name) => [name, requestedPlugins.includes(name) && !disabledPlugins.includes(name)]));
   return plugins.set('DenyPrivileged', !flags.getBoolean('allow-privileged', false));
 }

@@ -14,13 +14,13 @@ const stopTimeoutMs = 30_000;
 export async function runServer(name: string, startServer: (warn: Warn) => Promise<Server>): Promise<void> {
   const print = (line: string) => void process.stderr.write(`${name} (kubelab): ${terminalLine(line)}\n`);
   const parent = process.ppid;
-  const finished = new Promise<unknown>((resolve) => {
+  const stopRequested = new Promise<unknown>((resolve) => {
     for (const signal of terminationSignals) process.on(signal, resolve);
     // Also stops if the process that reads stderr has closed the pipe.
     process.stderr.on('error', resolve);
     setInterval(() => process.ppid === parent || resolve(undefined), parentPollMs);
   });
-  void finished.then(() =>
+  void stopRequested.then(() =>
     setTimeout(() => {
       print(`did not stop within ${stopTimeoutMs} ms`);
       process.exit(1);
@@ -28,7 +28,7 @@ export async function runServer(name: string, startServer: (warn: Warn) => Promi
   );
   try {
     const server = await startServer((message) => print(`warning: ${message}`));
-    await finished;
+    await stopRequested;
     await server.stop();
     process.exit(0);
   } catch (error) {

@@ -20,7 +20,7 @@ export async function openSuiteStore(
   flags: GoFlags<ApiserverFlag>,
 ): Promise<Store> {
   const servers = flags.getList('etcd-servers');
-  const etcd = await readStoreFlags(
+  const storeConfig = await readStoreFlags(
     world,
     {
       store: 'etcd',
@@ -32,9 +32,9 @@ export async function openSuiteStore(
     config.tls,
   );
   const [url = ''] = servers;
-  const directory = 'plain' in etcd && servers.length === 1 ? await fetchDataDirectory(url) : undefined;
+  const directory = 'plain' in storeConfig && servers.length === 1 ? await fetchDataDirectory(url) : undefined;
   if (directory !== undefined) return openPersistentStore(world, config, directory);
-  return openStore({ world, telemetry: config.telemetry, links: config.links }, etcd);
+  return openStore({ world, telemetry: config.telemetry, links: config.links }, storeConfig);
 }
 
 /** Returns the data directory that kubelab's etcd stub reports, or undefined for a real etcd. */

@@ -35,7 +35,7 @@ export async function prepareReport(
   victim: ComponentStatus,
 ): Promise<() => Promise<string[]>> {
   const { world } = host;
-  const earlierMs =
+  const previousExitAtMs =
     victim.kind === 'history'
       ? undefined
       : await withHistory(
@@ -49,7 +49,7 @@ export async function prepareReport(
   return async () => {
     const killedMs = world.clock.monotonicMs();
     const elapsedMs = () => world.clock.monotonicMs() - killedMs;
-    const hasSuccessor = victim.role === 'leader' || victim.role === 'active';
+    const expectsSuccessor = victim.role === 'leader' || victim.role === 'active';
     let writes: ProbedWrites | undefined;
     const observe = async (readRecovery: RecoveryReader) => {
       const pollUntil = async (condition: (recovery: Recovery) => boolean) => {
@@ -58,14 +58,14 @@ export async function prepareReport(
           if (condition(recovery) || elapsedMs() > waitMaxMs) return recovery;
         }
       };
-      if (hasSuccessor) await pollUntil(({ succession }) => succession !== undefined);
+      if (expectsSuccessor) await pollUntil(({ succession }) => succession !== undefined);
       // Keeps probing for a moment, so that writes to the new leader are measured too.
       if (probe !== undefined) await world.timers.sleep(extraProbeMs);
       writes ??= await probe?.stop();
       return pollUntil(({ restartLine }) => restartLine !== undefined);
     };
     const recorded =
-      earlierMs === undefined
+      previousExitAtMs === undefined
         ? undefined
         : await withHistory(
             host,
@@ -74,7 +74,7 @@ export async function prepareReport(
               observe(
                 recoveryFromIncident(withShortDeadline(history), {
                   victim: victim.name,
-                  earlierMs,
+                  previousExitAtMs,
                   elapsedMs,
                 }),
               ),
@@ -83,7 +83,7 @@ export async function prepareReport(
     const { succession, restartLine: back, source } =
       recorded ?? (await observe(recoveryFromStatus(supervisor, victim, elapsedMs)));
     return [
-      ...(hasSuccessor ? [succession ?? `no ${victim.kind} took over within ${waitMaxMs / 1_000} s`] : []),
+      ...(expectsSuccessor ? [succession ?? `no ${victim.kind} took over within ${waitMaxMs / 1_000} s`] : []),
       ...(writes === undefined ? [] : [describeWrites(writes)]),
       back === undefined
         ? `${victim.name} is not ready after ${waitMaxMs / 1_000} s; 'kubelab status' shows its state`

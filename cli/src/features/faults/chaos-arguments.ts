@@ -7,7 +7,7 @@ import {
   faultKinds,
   faultTypeOf,
   faultTypes,
-  hyphenated,
+  toKebabCase,
   isStrict,
   parseFault,
   parsePlacementTarget,
@@ -43,11 +43,11 @@ export function ignoredFlags(words: readonly string[], options: FaultOptions): s
   const { command } = findFaultType(faultName);
   const isolatesNodes = fault.kind === 'isolate' && parsePlacementTarget(fault.target)?.is !== 'pods';
   const implied = ['duration', ...(isolatesNodes || fault.kind === 'powerOff' ? ['wholeNode'] : [])];
-  const fieldsWith = (given: FaultOptions) => JSON.stringify(command.toFields(faultArgs, given));
+  const serializeFields = (given: FaultOptions) => JSON.stringify(command.toFields(faultArgs, given));
   const flags = Object.entries(options)
     .filter(([name, value]) => value !== undefined && !implied.includes(name))
-    .filter(([name, value]) => fieldsWith({ [name]: value }) === fieldsWith({}))
-    .map(([name]) => `--${hyphenated(name)}`);
+    .filter(([name, value]) => serializeFields({ [name]: value }) === serializeFields({}))
+    .map(([name]) => `--${toKebabCase(name)}`);
   const rejectedFlag = flags.find((flag) => isStrict(fault) || flag === '--from' || flag === '--reset');
   if (rejectedFlag !== undefined) throw new UsageError(`${rejectedFlag} does not apply to ${words.join(' ')}`, 2);
   return flags;
@@ -66,7 +66,7 @@ function findFaultType(word: string) {
 function refuseApiOptions(options: FaultOptions): void {
   const apiFlags = faultTypeOf('api').command.options?.map(([flags]) => flags.split(' ')[0]) ?? [];
   for (const [name, value] of Object.entries(options)) {
-    const flag = `--${hyphenated(name)}`;
+    const flag = `--${toKebabCase(name)}`;
     if (value === undefined || !apiFlags.includes(flag)) continue;
     const hint = name === 'namespace' ? '; specify pods as NAMESPACE/NAME or NAMESPACE/SELECTOR' : '';
     throw new UsageError(`${flag} is only for api faults${hint}`, 2);

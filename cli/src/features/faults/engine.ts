@@ -32,7 +32,7 @@ export async function withEngine<T>(
   options: EngineOptions,
   work: (client: WireClient) => Promise<T>,
 ): Promise<T> {
-  const { address, tls } = await engineAccess(host, dataDirectory, options);
+  const { address, tls } = await resolveEngineAccess(host, dataDirectory, options);
   const client = dialComponent(host.wireContext('kubelab'), { name: 'chaos-0', listen: address }, tls);
   try {
     return await work(client);
@@ -45,7 +45,7 @@ export async function withEngine<T>(
   }
 }
 
-async function engineAccess(
+async function resolveEngineAccess(
   host: CommandHost,
   dataDirectory: string,
   { engine, kubeconfig }: EngineOptions,

@@ -7,7 +7,7 @@ const writeTimeoutMs = 5_000;
 /**
  * The first write has a shorter timeout, because `kubelab kill` waits for it before killing the etcd member.
  */
-const firstAttemptMs = 2_000;
+const firstWriteTimeoutMs = 2_000;
 
 export interface ProbedWrites {
   readonly count: number;
@@ -41,7 +41,7 @@ export class WriteProbe {
    * if the store does not accept it.
    */
   async start(): Promise<boolean> {
-    if (!(await this.#write(0, firstAttemptMs))) return false;
+    if (!(await this.#write(0, firstWriteTimeoutMs))) return false;
     this.#writeLoop = this.#run();
     return true;
   }

@@ -7,7 +7,7 @@ import type { CommandHost } from '../../host/command-host.js';
 /** Docker's name for Docker Hub in its configuration. */
 const dockerHub = 'https://index.docker.io/v1/';
 /** A long timeout, because a credential helper may ask the user to unlock a keyring. */
-const helperMsMax = 120_000;
+const helperTimeoutMs = 120_000;
 const responseBytesMax = 64 * 1024;
 /** The user name with which a helper returns an OAuth refresh token instead of a password. */
 const identityToken = '<token>';
@@ -77,7 +77,7 @@ async function queryHelper(
     child.kill('SIGKILL');
     child.release();
   };
-  const timer = world.timers.setTimeout(killHelper, helperMsMax);
+  const timer = world.timers.setTimeout(killHelper, helperTimeoutMs);
   try {
     void readText(child.stderr).catch(() => undefined); // Helpers report errors on stdout.
     await child.write(new TextEncoder().encode(server));

@@ -38,8 +38,8 @@ export async function withImages<T>(
   // In Docker Compose, the CLI's container mounts the nodes' image volume. Writing to it is much faster than
   // uploading to a kubelet.
   const volume = host.env[imageStoreVariable];
-  const direct = volume ? { load: createImageManager(host, { dataDirectory, store: volume }).load } : {};
-  return withNodeImages(host, selectedCluster, (images) => work({ ...images, ...direct })).catch(rethrowAsUsageError);
+  const directLoader = volume ? { load: createImageManager(host, { dataDirectory, store: volume }).load } : {};
+  return withNodeImages(host, selectedCluster, (images) => work({ ...images, ...directLoader })).catch(rethrowAsUsageError);
 }
 
 /**

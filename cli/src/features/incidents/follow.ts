@@ -20,7 +20,7 @@ export async function waitForIncident(host: Host, history: HistoryClient): Promi
   host.terminal.progress('waiting for the next failure; press Ctrl-C to stop');
   const latest = existingIncidents.at(-1);
   const knownIds = new Set(existingIncidents.map(({ id }) => id));
-  const warn = delayWarner(host);
+  const warn = createStalenessWarner(host);
   for (;;) {
     const { incidents, freshness } = await queryAfterPause<IncidentList>(host, history, 'incidents', {
       sinceMs: latest?.lastMs,
@@ -44,7 +44,7 @@ export async function followIncident(
   const shownSteps: IncidentStep[] = [];
   // The main causal chain is not known while the incident is ongoing, because each step can change it.
   const isMainChainKnown = initialIncident.state !== 'ongoing';
-  const warn = delayWarner(host);
+  const warn = createStalenessWarner(host);
   for (
     let incident = initialIncident;
     ;
@@ -76,7 +76,7 @@ export async function followIncident(
  * Returns a function that warns when history-0's data becomes stale or incomplete, without repeating the
  * warning on every poll.
  */
-function delayWarner({ terminal }: Host): (freshness: Freshness | undefined) => void {
+function createStalenessWarner({ terminal }: Host): (freshness: Freshness | undefined) => void {
   let shownCount = 0;
   return (freshness) => {
     const warnings = freshnessWarnings(freshness);

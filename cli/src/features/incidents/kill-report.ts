@@ -45,9 +45,9 @@ export async function latestKillReport(
 
 function reportOf(incident: Incident, kill: IncidentStep): KillReport {
   const handovers = incident.subjects.flatMap((subject) => {
-    const exits = exitStepsOf(incident, componentOf(subject) ?? '');
-    const exit = exits.find(({ causes }) => causes.some(({ step }) => step === kill.number));
-    return exit === undefined ? [] : [findHandover(incident, exit)];
+    const exitSteps = exitStepsOf(incident, componentOf(subject) ?? '');
+    const exitStep = exitSteps.find(({ causes }) => causes.some(({ step }) => step === kill.number));
+    return exitStep === undefined ? [] : [findHandover(incident, exitStep)];
   });
   const takeovers = [...new Set(handovers.flatMap(({ succession }) => succession ?? []))];
   const election = takeovers.find(({ kind }) => kind === 'raft.elected');

@@ -38,21 +38,21 @@ export function restartText(victim: string, elapsedText: string): string {
   return `${victim} was started again and is ready after ${elapsedText}`;
 }
 
-/** Reads the incident of the victim's first exit after `earlierMs`. Throws NoHistoryError if none appears. */
+/** Reads the incident of the victim's first exit after `previousExitAtMs`. Throws NoHistoryError if none appears. */
 export function recoveryFromIncident(
   queryHistory: QueryHistory,
-  kill: { readonly victim: string; readonly earlierMs: number; readonly elapsedMs: () => number },
+  kill: { readonly victim: string; readonly previousExitAtMs: number; readonly elapsedMs: () => number },
 ): RecoveryReader {
-  const { victim, earlierMs, elapsedMs } = kill;
+  const { victim, previousExitAtMs, elapsedMs } = kill;
   return async () => {
     const incident = await findLatestIncident(queryHistory, `component/${victim}`);
-    const exit = incident && exitStepsOf(incident, victim).find(({ timeMs }) => timeMs > earlierMs);
-    if (incident === undefined || exit === undefined) {
+    const exitStep = incident && exitStepsOf(incident, victim).find(({ timeMs }) => timeMs > previousExitAtMs);
+    if (incident === undefined || exitStep === undefined) {
       if (elapsedMs() > recordTimeoutMs) throw new NoHistoryError('history-0 has not recorded the kill');
       return { source: 'history-0 has not recorded the kill yet' };
     }
     if (incident.isStale) throw new NoHistoryError('history-0 cannot store new steps');
-    const { fromMs, succession, readyStep } = findHandover(incident, exit);
+    const { fromMs, succession, readyStep } = findHandover(incident, exitStep);
     return {
       succession: succession && successionText(succession, fromMs),
       restartLine: readyStep && restartText(victim, formatSeconds(readyStep.timeMs - fromMs)),

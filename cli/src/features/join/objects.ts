@@ -22,12 +22,12 @@ const csrRolePrefix = 'system:certificates.k8s.io:certificatesigningrequests';
 export interface BootstrapToken {
   readonly id: string;
   readonly secret: string;
-  readonly expiresMs: number;
+  readonly expiresAtMs: number;
 }
 
 export const clusterInfo = { namespace: 'kube-public', name: 'cluster-info' } as const;
 
-export function tokenSecret({ id, secret, expiresMs }: BootstrapToken): KubeObject {
+export function tokenSecret({ id, secret, expiresAtMs }: BootstrapToken): KubeObject {
   return {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -37,7 +37,7 @@ export function tokenSecret({ id, secret, expiresMs }: BootstrapToken): KubeObje
       description: 'made by kubelab join-command',
       'token-id': id,
       'token-secret': secret,
-      expiration: timestamp(expiresMs),
+      expiration: timestamp(expiresAtMs),
       'usage-bootstrap-authentication': 'true',
       'usage-bootstrap-signing': 'true',
       'auth-extra-groups': bootstrapGroup,

@@ -79,7 +79,7 @@ export function newToken({ random, clock }: World, lifetimeMs: number): Bootstra
   // Drawing 32 bits per letter makes the modulo bias negligible.
   const letter = () => tokenAlphabet[Buffer.from(random.bytes(4)).readUInt32BE() % tokenAlphabet.length];
   const randomString = (length: number) => Array.from({ length }, letter).join('');
-  return { id: randomString(6), secret: randomString(16), expiresMs: clock.nowMs() + lifetimeMs };
+  return { id: randomString(6), secret: randomString(16), expiresAtMs: clock.nowMs() + lifetimeMs };
 }
 
 /**

@@ -34,22 +34,22 @@ export async function contextNamespace(host: CommandHost, dataDirectory: string)
  * generated.
  */
 export function selectNamespace(kubectlConfigs: readonly unknown[], clusterKubeconfig: unknown): string {
-  const [userContext, generated] = [currentContextOf(kubectlConfigs), currentContextOf([clusterKubeconfig])];
-  const { namespace } = userContext.server === generated.server ? userContext : generated;
+  const [userContext, generatedContext] = [currentContextOf(kubectlConfigs), currentContextOf([clusterKubeconfig])];
+  const { namespace } = userContext.server === generatedContext.server ? userContext : generatedContext;
   return typeof namespace === 'string' && namespace !== '' ? namespace : 'default';
 }
 
 /** If several files have an entry, the first file takes precedence. */
 function currentContextOf(configs: readonly unknown[]) {
   const fieldOf = (value: unknown, name: string): unknown => (isObject(value) ? value[name] : undefined);
-  const entry = (type: string, name: unknown) =>
+  const findEntry = (type: string, name: unknown) =>
     fieldOf(
       configs.flatMap((config) => fieldOf(config, `${type}s`)).find((item) => fieldOf(item, 'name') === name),
       type,
     );
-  const context = entry('context', configs.map((config) => fieldOf(config, 'current-context')).find(Boolean));
+  const context = findEntry('context', configs.map((config) => fieldOf(config, 'current-context')).find(Boolean));
   return {
     namespace: fieldOf(context, 'namespace'),
-    server: fieldOf(entry('cluster', fieldOf(context, 'cluster')), 'server'),
+    server: fieldOf(findEntry('cluster', fieldOf(context, 'cluster')), 'server'),
   };
 }

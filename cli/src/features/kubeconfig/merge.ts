@@ -99,7 +99,7 @@ export function currentContext(text: string): string | undefined {
 }
 
 /** Reads the first cluster and user of the kubeconfig that kubelab wrote. */
-export function entryOf(name: string, kubeconfig: string): KubeconfigEntry {
+export function parseEntry(name: string, kubeconfig: string): KubeconfigEntry {
   const document = parseKubeconfig(kubeconfig);
   const firstItemField = (list: string, field: string) => fieldOf(document.items(list)[0], field);
   return { name, cluster: firstItemField('clusters', 'cluster'), user: firstItemField('users', 'user') };

@@ -10,12 +10,12 @@ import {
   addContext,
   authorityOf,
   currentContext,
-  entryOf,
+  parseEntry,
   removeContext,
   withUnusedName,
 } from './merge.js';
 
-const format = 1;
+const mergeRecordFormat = 1;
 
 /** The parts of the command's host that this module needs. */
 export type KubeconfigHost = Pick<
@@ -39,7 +39,7 @@ export async function mergeKubeconfig(
   await unmergeKubeconfig(host, dataDirectory);
   await disk.makeDirectory(dirname(path));
   const defaultContext = contextNameOf(host, cluster);
-  let entry = entryOf(defaultContext, new TextDecoder().decode(await disk.readFile(kubeconfig)));
+  let entry = parseEntry(defaultContext, new TextDecoder().decode(await disk.readFile(kubeconfig)));
   let previous: string | undefined;
   const change = (text: string) => {
     previous = currentContext(text);
@@ -49,7 +49,7 @@ export async function mergeKubeconfig(
   const { isPublic } = await changeKubeconfig(host.world, path, { change, backup: true });
   const { name: context } = entry;
   const merged = { path, context, previous, authority: authorityOf(entry) };
-  await disk.writeFileAtomic(mergeRecordPath(dataDirectory), encodeDocument(format, merged, 2));
+  await disk.writeFileAtomic(mergeRecordPath(dataDirectory), encodeDocument(mergeRecordFormat, merged, 2));
   const { terminal } = host;
   if (context !== defaultContext)
     terminal.progress(
@@ -97,7 +97,7 @@ async function readMergeRecord(
 ): Promise<(AddedEntry & { readonly path: string }) | undefined> {
   const file = mergeRecordPath(dataDirectory);
   if (!(await world.disk.exists(file))) return undefined;
-  const { path, context, ...rest } = decodeDocument(file, await world.disk.readFile(file), format);
+  const { path, context, ...rest } = decodeDocument(file, await world.disk.readFile(file), mergeRecordFormat);
   if (typeof path !== 'string' || typeof context !== 'string') return undefined;
   const asString = (value: unknown) => (typeof value === 'string' ? value : undefined);
   return { path, name: context, previous: asString(rest.previous), authority: asString(rest.authority) };

@@ -54,10 +54,10 @@ export function probeApi(
         return undefined;
       },
     );
-    const early = withQueryTimeout(host.world, () => reading, failureTimeoutMs);
+    const quickRead = withQueryTimeout(host.world, () => reading, failureTimeoutMs);
     const { components } = await status;
     if (!mayServe(components)) return undefined;
-    const result = await early;
+    const result = await quickRead;
     return 'value' in result || !mayBlockReads(components) ? reading : undefined;
   });
 }
@@ -77,10 +77,10 @@ function mayServe(components: readonly Component[]): boolean {
  * container that is reported as "stopped" counts too, because it may only be disconnected.
  */
 function mayBlockReads(components: readonly Component[]): boolean {
-  const hangs = ({ kind, state, needsDocker }: Component) =>
+  const mayHang = ({ kind, state, needsDocker }: Component) =>
     ['etcd-raft', 'apiserver'].includes(kind) &&
     (['paused', 'unresponsive'].includes(state) || needsDocker !== undefined);
-  return quorumOf(components).isLost || components.some(hangs);
+  return quorumOf(components).isLost || components.some(mayHang);
 }
 
 /** A member that may only be busy does not count as absent. */
@@ -97,7 +97,7 @@ function quorumOf(components: readonly Component[]): Quorum {
  * `responds` is true if an apiserver has just served a consistent read, which proves that etcd has a leader
  * and a quorum.
  */
-export function healthOf(
+export function assessHealth(
   { ready, components }: { readonly ready: boolean; readonly components: readonly Component[] },
   responds: boolean,
 ): Health {

@@ -103,7 +103,7 @@ export async function clusterOf(
   if (!flags.prepared) await requireCompatibleRuntime(world, cluster);
   const hasProcessPods = cluster.runtime === 'process' && cluster.nodes > 0;
   if (!flags.prepared && hasProcessPods && lowestAllowedPort() > 80) onUnavailable('ports below 1024');
-  for (const [kind, instances] of Object.entries(flags.described?.instances ?? {}))
+  for (const [kind, instances] of Object.entries(flags.parsedConfig?.instances ?? {}))
     for (const { program } of instances)
       if (program !== undefined) await checkProgram(cluster, kind, program);
   if (!flags.prepared) await requireAdvertisable(host, cluster);

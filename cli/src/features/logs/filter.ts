@@ -108,11 +108,11 @@ function parseTime(option: string, text: string, nowMs: number): number {
   const ageMs = parseAge(text);
   if (ageMs !== undefined) return Math.max(0, Math.round(nowMs - ageMs));
   const isTimeOfDay = timeOfDay.test(text);
-  const full = isTimeOfDay
+  const dateTimeText = isTimeOfDay
     ? `${new Date(nowMs).toISOString().slice(0, 10)}T${text.replace(/^\d:/, '0$&')}`
     : text;
   const [, date = '', time = '00:00', zone = 'Z'] =
-    /^(\d{4}-\d\d-\d\d)(?:[T ]([\d:.]+)(Z|[+-]\d\d:\d\d)?)?$/.exec(full) ?? [];
+    /^(\d{4}-\d\d-\d\d)(?:[T ]([\d:.]+)(Z|[+-]\d\d:\d\d)?)?$/.exec(dateTimeText) ?? [];
   const timeMs = Date.parse(`${date}T${time}${zone}`);
   // Check the day, because Date.parse() rolls an invalid date such as February 30 over into March.
   if (timeMs >= 0 && new Date(date).getUTCDate() === Number(date.slice(-2)))

@@ -23,8 +23,8 @@ export async function explainNoLines(
   const [lastLine] = isNarrowed ? (await queryLogs({ ...sources, limit: 1 })).lines : [];
   if (lastLine !== undefined) {
     const message = `no line matches; without --since, --until, --grep and --trace, the last line is from ${new Date(lastLine.timeMs).toISOString()}`;
-    const hasField = sources.of !== 'pods' && grep?.includes('=') === true;
-    const hint = hasField
+    const searchesForField = sources.of !== 'pods' && grep?.includes('=') === true;
+    const hint = searchesForField
       ? '. Components write JSON, so search for "name":"value" instead of name=value'
       : '';
     return { message: `${message}${hint}`, isUnknown: false };

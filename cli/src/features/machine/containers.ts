@@ -6,7 +6,7 @@ import { findOciRuntimes, missingPrograms, ociRuntimeAdvice, unmetRequirements }
 import { type ClusterOptions, type OciRuntimeName, placementOf } from '@kubelab/supervisor/cluster';
 import type { CommandHost } from '../../host/command-host.js';
 import type { ContainerSupport } from '../settings/runtime-choice.js';
-import { fingerprint } from './fingerprint.adapter.js';
+import { computeFingerprint } from './fingerprint.adapter.js';
 import {
   findWorkingRuntime,
   type MachineChecks,
@@ -57,8 +57,8 @@ export async function detectContainerSupport(
 
 function adviceFor(requestedRuntime: OciRuntimeName | undefined, installed: readonly OciRuntimeName[]): string {
   if (requestedRuntime !== undefined) return 'omit --oci-runtime to try the other runtimes';
-  const disk = 'try a directory on another disk with --data DIR';
-  return installed.length === 1 ? `${ociRuntimeAdvice}, or ${disk}` : `${disk}, or update crun and runc`;
+  const diskAdvice = 'try a directory on another disk with --data DIR';
+  return installed.length === 1 ? `${ociRuntimeAdvice}, or ${diskAdvice}` : `${diskAdvice}, or update crun and runc`;
 }
 
 /**
@@ -80,11 +80,11 @@ export async function copySelfTests(
   { from, to }: Readonly<Record<'from' | 'to', SelfTestRecord>>,
 ): Promise<void> {
   const { disk } = host.world;
-  const outcomes = await readOutcomes(disk, from.path, fingerprint(host, from.directory));
+  const outcomes = await readOutcomes(disk, from.path, computeFingerprint(host, from.directory));
   const successes = new Map([...outcomes].filter(([, failure]) => failure === ''));
   if (successes.size === 0) return;
   await disk.makeDirectory(dirname(to.path), { private: true });
-  await writeOutcomes(disk, to.path, fingerprint(host, to.directory), successes);
+  await writeOutcomes(disk, to.path, computeFingerprint(host, to.directory), successes);
 }
 
 /**
@@ -99,7 +99,7 @@ export async function chooseContainerSetup(
 ): Promise<ContainerSupport> {
   const { disk } = host.world;
   const { path } = selfTestRecordOf(dataDirectory);
-  const machineFingerprint = fingerprint(host, dataDirectory);
+  const machineFingerprint = computeFingerprint(host, dataDirectory);
   const outcomes = await readOutcomes(disk, path, machineFingerprint);
   let isChanged = false;
   const searchResult = await detectContainerSupport(host, requirements, async (candidate) => {

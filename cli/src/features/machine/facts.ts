@@ -85,9 +85,9 @@ async function examineContainers(
     const inspectNetwork = async (pid: number) => {
       noWayOut = await startOutboundNetwork(pid, candidate.placement);
     };
-    const extras =
+    const extraChecks =
       candidate.placement === 'machine' ? { terminal: true } : { terminal: true, look: inspectNetwork };
-    const result = await selfTest(host, folder, candidate, capabilities === undefined ? extras : {});
+    const result = await selfTest(host, folder, candidate, capabilities === undefined ? extraChecks : {});
     if ('failure' in result) return result.failure;
     capabilities ??= result.abilities;
     return undefined;

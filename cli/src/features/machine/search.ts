@@ -51,12 +51,12 @@ export async function findWorkingRuntime(
   const network = (fixedPlacement ?? 'machine') === 'machine' ? await machine.missingForNetwork() : [];
   if (fixedPlacement !== undefined)
     return network.length > 0 ? { missing: network } : searchRuntimes(machine, fixedPlacement, []);
-  const direct = await searchRuntimes(machine, network.length === 0 ? 'machine' : 'namespaces', network);
-  if (!('missing' in direct)) return direct;
-  const userNamespaceResult = await searchRuntimes(machine, 'user-namespace', direct.missing);
+  const rootResult = await searchRuntimes(machine, network.length === 0 ? 'machine' : 'namespaces', network);
+  if (!('missing' in rootResult)) return rootResult;
+  const userNamespaceResult = await searchRuntimes(machine, 'user-namespace', rootResult.missing);
   if (!('missing' in userNamespaceResult)) return userNamespaceResult;
-  const [firstExtra = '', ...otherExtras] = userNamespaceResult.missing.filter((line) => !direct.missing.includes(line));
-  return { missing: firstExtra === '' ? direct.missing : [...direct.missing, `or else ${firstExtra}`, ...otherExtras] };
+  const [firstExtra = '', ...otherExtras] = userNamespaceResult.missing.filter((line) => !rootResult.missing.includes(line));
+  return { missing: firstExtra === '' ? rootResult.missing : [...rootResult.missing, `or else ${firstExtra}`, ...otherExtras] };
 }
 
 async function searchRuntimes(

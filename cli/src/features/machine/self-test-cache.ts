@@ -9,7 +9,7 @@ import {
 } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 
-const format = 1;
+const formatVersion = 1;
 
 /** Maps a placement and runtime, such as `machine crun`, to its error message, or to '' after a success. */
 export type Outcomes = Map<string, string>;
@@ -21,7 +21,7 @@ export type Outcomes = Map<string, string>;
 export async function readOutcomes(disk: Disk, path: string, fingerprint: string): Promise<Outcomes> {
   if (!(await disk.exists(path))) return new Map();
   try {
-    const cached = decodeDocument(path, await disk.readFile(path), format);
+    const cached = decodeDocument(path, await disk.readFile(path), formatVersion);
     if (cached.fingerprint !== fingerprint || !isRecord(cached.outcomes)) return new Map();
     return new Map(Object.entries(cached.outcomes).map(([attempt, failure]) => [attempt, String(failure)]));
   } catch (error) {
@@ -38,6 +38,6 @@ export function writeOutcomes(
 ): Promise<void> {
   return disk.writeFileAtomic(
     path,
-    encodeDocument(format, { fingerprint, outcomes: Object.fromEntries(outcomes) }, 2),
+    encodeDocument(formatVersion, { fingerprint, outcomes: Object.fromEntries(outcomes) }, 2),
   );
 }

@@ -45,7 +45,7 @@ export async function selfTest(
   host: CommandHost,
   folder: string,
   candidate: RuntimeCandidate,
-  extras: ExtraChecks = {},
+  extraChecks: ExtraChecks = {},
 ): Promise<SelfTestResult> {
   const { disk } = host.world;
   const scratch = `${folder}/node`;
@@ -56,7 +56,7 @@ export async function selfTest(
     await removeContainerFiles(host, scratch, candidate.placement);
     await disk.makeDirectory(scratch);
     try {
-      return await spawnSelfTest(host, scratch, candidate, extras);
+      return await spawnSelfTest(host, scratch, candidate, extraChecks);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       return { failure: error.message };
@@ -76,9 +76,9 @@ async function spawnSelfTest(
   const command = ['prove', ociRuntime, ...(terminal ? ['--terminal'] : [])];
   const options = { placement, dataDirectory, outputPath, command, ranges: [] };
   const { child, removeCgroup } = await startInNamespaces(host, options);
-  const exited = new Promise<undefined>((resolve) => void child.once('exit', () => resolve(undefined)));
+  const childExit = new Promise<undefined>((resolve) => void child.once('exit', () => resolve(undefined)));
   try {
-    const result = await Promise.race([waitForResult(host, child), exited]);
+    const result = await Promise.race([waitForResult(host, child), childExit]);
     if (result === undefined) return { failure: await lastLine(host, outputPath) };
     if ('abilities' in result) await look?.(child.pid ?? 0);
     return result;
@@ -86,7 +86,7 @@ async function spawnSelfTest(
     // Prefers a normal exit to SIGKILL: the child then waits until all processes inside are gone.
     if (child.connected) child.disconnect();
     const killTimer = setTimeout(() => child.kill('SIGKILL'), 2_000);
-    await exited;
+    await childExit;
     clearTimeout(killTimer);
     await removeCgroup();
     // If the child was not started in a cgroup and runs as root, it has created its own cgroup, which must be

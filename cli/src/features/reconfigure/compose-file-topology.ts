@@ -29,8 +29,8 @@ export async function selectInstances(
       '--nodes and --members cannot be used with --config: set nodes and members in that file',
       2,
     );
-  const described = await readComposeConfig(host, host.resolvePath(config));
-  return pickInstances(withoutKinds(withConfig(plain, described, false), without));
+  const clusterConfig = await readComposeConfig(host, host.resolvePath(config));
+  return pickInstances(withoutKinds(withConfig(plain, clusterConfig, false), without));
 }
 
 async function readComposeConfig({ world }: CommandHost, file: string): Promise<ClusterConfig> {

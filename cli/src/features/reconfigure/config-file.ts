@@ -25,7 +25,7 @@ export const optionFields = [
   'kubernetesVersion',
 ];
 const pathOptions = ['schedulerConfig', 'auditPolicyFile'];
-const header = { apiVersion: 'kubelab.dev/v1', kind: 'Cluster' };
+const typeFields = { apiVersion: 'kubelab.dev/v1', kind: 'Cluster' };
 
 /** The parsed config file of `kubelab up --config` (docs/tasks/resizing.md). */
 export interface ClusterConfig {
@@ -51,13 +51,13 @@ export function parseClusterConfig(text: string, folder: string): ClusterConfig 
 }
 
 export function parseClusterNode(root: YamlNode, folder: string): ClusterConfig {
-  for (const [name, expectedValue] of Object.entries(header)) {
+  for (const [name, expectedValue] of Object.entries(typeFields)) {
     const valueNode = root.is === 'map' ? root.fields.get(name)?.node : undefined;
     if (valueNode !== undefined && textOf(valueNode, name) !== expectedValue)
       throw errorAt(valueNode, `${name} must be ${expectedValue}; this file is for another program`);
   }
   const allowedFields = [...scalableKinds.map(({ configField }) => configField), 'without', ...optionFields];
-  const fields = fieldsOf(root, 'the cluster', [...Object.keys(header), ...allowedFields]);
+  const fields = fieldsOf(root, 'the cluster', [...Object.keys(typeFields), ...allowedFields]);
   const instances: Record<string, InstanceSettings[]> = {};
   for (const scaling of scalableKinds) {
     const node = fields.get(scaling.configField)?.node;

@@ -75,7 +75,7 @@ const defaultPaths: ContainerPaths = {
 };
 
 /** Throws UsageError unless the wrapper runs this command for the cluster's own project and files. */
-export async function dockerStepsFor(
+export async function createDockerSteps(
   host: Host,
   knownCluster: KnownCluster,
   paths = defaultPaths,
@@ -96,7 +96,7 @@ export async function dockerStepsFor(
       "this Compose file is from an earlier version that cannot add or remove components. Regenerate it with 'kubelab compose-file' and the same options, and run 'docker compose up -d --build'; the cluster keeps its state",
     );
   const copiedCaPem = await readTextOrEmpty(world, `${clusterPaths(paths.machineCopy).pki}/ca.crt`);
-  const differing = [
+  const mismatchedVariables = [
     [
       'COMPOSE_FILE',
       await readTextOrEmpty(world, fileTopologyPath(dataDirectory)),
@@ -105,9 +105,9 @@ export async function dockerStepsFor(
     ['KUBELAB_PORT_PREFIX', published?.prefix, env.KUBELAB_PORT_PREFIX ?? ''],
     ['KUBELAB_DATA', knownCluster.tls.caPem, copiedCaPem],
   ].flatMap(([name, expected, actual]) => (expected === actual ? [] : [name]));
-  if (differing.length > 0)
+  if (mismatchedVariables.length > 0)
     throw new UsageError(
-      `the cluster was started with a different ${differing.join(' and ')}, or with different files. Set the variables as for 'docker compose up', or run 'docker compose up -d' first`,
+      `the cluster was started with a different ${mismatchedVariables.join(' and ')}, or with different files. Set the variables as for 'docker compose up', or run 'docker compose up -d' first`,
     );
   return new DockerSteps(host, knownCluster, fileTopology, paths);
 }
@@ -140,8 +140,8 @@ export class DockerSteps {
    * first, because this command can be killed at any moment.
    */
   async noting(request: () => Promise<readonly string[]>): Promise<readonly string[]> {
-    const earlier = await readPendingWork(this.#host.world, this.#paths.machineCopy);
-    if (earlier === undefined) await this.#writePendingWork(noPendingWork);
+    const earlierWork = await readPendingWork(this.#host.world, this.#paths.machineCopy);
+    if (earlierWork === undefined) await this.#writePendingWork(noPendingWork);
     try {
       return await request();
     } catch (error) {
@@ -150,7 +150,7 @@ export class DockerSteps {
       const [previousSettings, { own: settings = {} }] = [this.#knownCluster.cluster.own, await this.#readStoredCluster()];
       const started = Object.keys(settings).filter((name) => settings[name]?.phase && !previousSettings?.[name]?.phase);
       if (error instanceof NoSupervisor && started.length > 0) return started;
-      if (earlier === undefined && isDeepStrictEqual(await this.#readStoredCluster(), this.#knownCluster.cluster))
+      if (earlierWork === undefined && isDeepStrictEqual(await this.#readStoredCluster(), this.#knownCluster.cluster))
         await this.#removePendingWork();
       throw error;
     }
@@ -204,7 +204,7 @@ export class DockerSteps {
   }
 
   /** Writes the steps that remove the containers of instances that have left. */
-  async finished(resume: string): Promise<boolean> {
+  async removeDeparted(resume: string): Promise<boolean> {
     if (await this.#writeSteps(await this.#update(() => []), resume)) return true;
     const advice = await this.#checkout.composeFileHint();
     if (advice !== undefined) this.#host.terminal.progress(advice);

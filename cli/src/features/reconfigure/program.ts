@@ -36,7 +36,7 @@ export async function checkProgram(
   kind: string,
   { path }: Program,
 ): Promise<void> {
-  const problem = kindMismatch(kind, path) ?? (await fileProblem(path, containers === true));
+  const problem = kindMismatch(kind, path) ?? (await findFileProblem(path, containers === true));
   if (problem !== undefined) throw new UsageError(problem, 2);
 }
 
@@ -48,7 +48,7 @@ function kindMismatch(kind: string, path: string): string | undefined {
     : `${name} is not a ${kind}; add it with 'kubelab add ${expectedKind}'`;
 }
 
-async function fileProblem(path: string, inContainer: boolean): Promise<string | undefined> {
+async function findFileProblem(path: string, inContainer: boolean): Promise<string | undefined> {
   const file = await inspectFile(path);
   if (file === 'missing')
     return `there is no program ${path}; --program takes the path of a file, and does not search PATH`;

@@ -67,7 +67,7 @@ export async function withChangeSession(
     const knownCluster = await requireCluster(host.world, dataDirectory);
     const { cluster, tls } = knownCluster;
     const docker = cluster.containers
-      ? await (await import('./docker-steps.js')).dockerStepsFor(host, knownCluster)
+      ? await (await import('./docker-steps.js')).createDockerSteps(host, knownCluster)
       : undefined;
     const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
     await work({ host, dataDirectory, knownCluster, client, docker, lock }).finally(() => client.close());
@@ -98,7 +98,7 @@ export async function checkAddition(known: KnownCluster, change: Change & { acti
         );
 }
 
-export async function follow(context: FollowContext, name: string): Promise<void> {
+export async function followChange(context: FollowContext, name: string): Promise<void> {
   const { host, dataDirectory, client, action, docker } = context;
   const { clock, timers } = host.world;
   let [shownStepCount, sinceMs] = [0, clock.monotonicMs()];
@@ -154,7 +154,7 @@ async function removeIfBroken(context: FollowContext, name: string): Promise<voi
   if (status === undefined || status.ready || status.restarts < exitsMax || status.lastError === null) return;
   const change = { action: 'remove', name, force: true } as const;
   await context.client.reshape(change);
-  await follow({ ...context, action: change.action }, name);
+  await followChange({ ...context, action: change.action }, name);
   const finishHint = context.docker === undefined ? '' : "\n'./kubelab finish' removes its container";
   throw new UsageError(`${name} cannot start, so it was removed again: ${status.lastError}${finishHint}`);
 }

@@ -15,7 +15,7 @@ export interface TopologyFlags {
   readonly nodes?: number;
   readonly without?: readonly string[];
   /** The content of the `--config` file. */
-  readonly described?: ClusterConfig | undefined;
+  readonly parsedConfig?: ClusterConfig | undefined;
 }
 
 /**
@@ -25,7 +25,7 @@ export interface TopologyFlags {
 export async function chooseTopology(
   { world }: Pick<CommandHost, 'world'>,
   previousOptions: ClusterOptions | undefined,
-  { nodes, without = [], described }: TopologyFlags,
+  { nodes, without = [], parsedConfig }: TopologyFlags,
 ): Promise<TopologyOptions> {
   let topology: TopologyOptions = {
     nodes: previousOptions?.nodes ?? defaultNodes,
@@ -33,19 +33,19 @@ export async function chooseTopology(
     numbers: previousOptions?.numbers,
     own: previousOptions?.own,
   };
-  if (described !== undefined) {
-    if (nodes !== undefined && described.instances.kubelet !== undefined)
+  if (parsedConfig !== undefined) {
+    if (nodes !== undefined && parsedConfig.instances.kubelet !== undefined)
       throw new UsageError('--nodes cannot be used if the --config file sets nodes', 2);
-    const folders = namesIn(topology, 'etcd-raft').map((name) => `${previousOptions?.dataDirectory}/${name}`);
+    const etcdFolders = namesIn(topology, 'etcd-raft').map((name) => `${previousOptions?.dataDirectory}/${name}`);
     const hasRun =
       previousOptions !== undefined &&
-      (await Promise.all(folders.map((path) => world.disk.exists(path)))).includes(true);
+      (await Promise.all(etcdFolders.map((path) => world.disk.exists(path)))).includes(true);
     // If --nodes is given, keep the existing nodes here. Otherwise the config file would reset them to the
     // default count.
     const existingNodes = namesIn(topology, 'kubelet').map((name) => topology.own?.[name] ?? {});
     const instances =
-      nodes === undefined ? described.instances : { ...described.instances, kubelet: existingNodes };
-    topology = withConfig(topology, { ...described, instances }, hasRun);
+      nodes === undefined ? parsedConfig.instances : { ...parsedConfig.instances, kubelet: existingNodes };
+    topology = withConfig(topology, { ...parsedConfig, instances }, hasRun);
   }
   if (nodes !== undefined && nodes !== topology.nodes) {
     // An out-of-range node count is passed through unchanged, and the preflight checks reject it later.

@@ -21,13 +21,13 @@ const defaults: TopologyOptions = { nodes: defaultNodes, members: defaultMembers
  * counts. If the cluster has run before, etcd members and nodes are marked `joining` or `leaving` as needed,
  * so that the supervisor adds and removes them safely.
  */
-export function withConfig<T extends TopologyOptions>(cluster: T, config: ClusterConfig, hasRun: boolean): T {
+export function withConfig<T extends TopologyOptions>(cluster: T, config: ClusterConfig, hasRunBefore: boolean): T {
   let updatedCluster = optionalKinds
     .filter((kind) => !scalableKinds.some((scaling) => scaling.kind === kind))
     .reduce(withKind, cluster);
   for (const { kind } of scalableKinds) {
     const desiredInstances = config.instances[kind] ?? instanceNumbers(defaults, kind).map(() => ({}));
-    updatedCluster = withInstances(updatedCluster, kind, { desiredInstances, hasRun });
+    updatedCluster = withInstances(updatedCluster, kind, { desiredInstances, hasRun: hasRunBefore });
   }
   return withoutKinds(updatedCluster, config.without);
 }
@@ -35,9 +35,9 @@ export function withConfig<T extends TopologyOptions>(cluster: T, config: Cluste
 function withInstances<T extends TopologyOptions>(
   cluster: T,
   kind: string,
-  { desiredInstances, hasRun }: { readonly desiredInstances: readonly InstanceSettings[]; readonly hasRun: boolean },
+  { desiredInstances, hasRun: hasRunBefore }: { readonly desiredInstances: readonly InstanceSettings[]; readonly hasRun: boolean },
 ): T {
-  const existingNumbers = hasRun ? instanceNumbers(cluster, kind) : [];
+  const existingNumbers = hasRunBefore ? instanceNumbers(cluster, kind) : [];
   const numbers = resizedNumbers(cluster, kind, desiredInstances.length).sort((a, b) => a - b);
   const hasState = kind === 'etcd-raft' || kind === 'kubelet';
   const leaving = hasState ? existingNumbers.filter((number) => !numbers.includes(number)) : [];
@@ -49,7 +49,7 @@ function withInstances<T extends TopologyOptions>(
     const joins =
       kind === 'kubelet'
         ? [oldSettings, settings].some(({ labels, taints }) => labels !== undefined || taints !== undefined)
-        : kind === 'etcd-raft' && hasRun && !existingNumbers.includes(number);
+        : kind === 'etcd-raft' && hasRunBefore && !existingNumbers.includes(number);
     const phase = oldSettings.phase ?? (joins ? 'joining' : undefined);
     updatedCluster = withPhase(
       withSettings(updatedCluster, instanceName(number), oldSettings.joins ? { ...settings, joins: true } : settings),
@@ -57,5 +57,5 @@ function withInstances<T extends TopologyOptions>(
       phase,
     );
   }
-  return kind === 'etcd-raft' && hasRun && numbers.length !== existingNumbers.length ? withoutEtcdBootstrap(updatedCluster) : updatedCluster;
+  return kind === 'etcd-raft' && hasRunBefore && numbers.length !== existingNumbers.length ? withoutEtcdBootstrap(updatedCluster) : updatedCluster;
 }

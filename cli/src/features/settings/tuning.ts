@@ -65,11 +65,11 @@ export const tunings = [
     variable: 'KUBELAB_ENDPOINT_DELAY',
     helpText: 'additional time until Services and Ingresses apply an endpoint change',
     usual: '0s',
-    parse: endpointDelay,
+    parse: parseEndpointDelay,
   },
 ] as const;
 
-function endpointDelay(text: string): string {
+function parseEndpointDelay(text: string): string {
   if (duration(text) > endpointDelayMsMax) throw new InvalidArgumentError('expected at most 60s.');
   return text;
 }

@@ -1,5 +1,5 @@
 import {
-  downgradeReason,
+  downgradeErrorText,
   minorOf,
   newestVersion,
   parseVersion,
@@ -36,7 +36,7 @@ export function chooseVersion(
   if (previousOptions === undefined) return requestedVersion ?? newestVersion;
   if (requestedVersion === undefined) return previousOptions.kubernetesVersion;
   const stored = minorOf(previousOptions);
-  const reason = downgradeReason({ stored, wanted: requestedVersion.minor });
+  const reason = downgradeErrorText({ stored, wanted: requestedVersion.minor });
   if (reason !== undefined) throw new UsageError(`${reason}. ${remedy}`);
   if (requestedVersion.minor > stored) printNote(`note: upgrading Kubernetes from 1.${stored} to 1.${requestedVersion.minor}`);
   // A cluster created with lenient API validation never switches to strict validation, because its stored pod

@@ -39,7 +39,7 @@ export class Baseline {
    * Compares a run with the baseline at the end of a stage. Omits the differences that even a correct
    * operator may show under the fault in `plan`.
    */
-  differences(entries: readonly Entry[], step: number, plan: Plan): Difference[] {
+  findDifferences(entries: readonly Entry[], step: number, plan: Plan): Difference[] {
     const actualCheckpoint = this.#buildCheckpoint(entries, step);
     const allDifferences = compareCheckpoints(this.checkpointsAt(step), actualCheckpoint);
     // An operator with stale data may recreate an old object, provided that it deletes the object again.
@@ -53,8 +53,8 @@ export class Baseline {
     // The operator's watch missed an intermediate state, so the operator may rightly have skipped the work
     // for that state. Therefore only the end state is compared.
     const withoutPreviousStage = ({ now }: Checkpoint) => ({ now, before: now });
-    const differencesFrom = (earlier: number) =>
-      compareCheckpoints(this.checkpointsAt(earlier).map(withoutPreviousStage), withoutPreviousStage(actualCheckpoint));
+    const differencesFrom = (baselineStep: number) =>
+      compareCheckpoints(this.checkpointsAt(baselineStep).map(withoutPreviousStage), withoutPreviousStage(actualCheckpoint));
     const endDifferences = differencesFrom(step).filter((difference) => !isCount(difference));
     if (!this.isRestored(plan.trigger.object, plan)) return endDifferences;
     const preFaultDifferences = differencesFrom(plan.step - 1);
@@ -68,12 +68,12 @@ export class Baseline {
    * `step`.
    */
   isRestored(label: string, { step, until }: { readonly step: number; readonly until: number }): boolean {
-    const desired = (stageStep: number) =>
+    const desiredStateAt = (stageStep: number) =>
       [...(this.stateAt(stageStep)?.fields(label) ?? [])]
         .filter(([path]) => !/^\.(status|metadata\.annotations)\./.test(path))
         .sort()
         .join('\n');
-    return desired(step - 1) === desired(until);
+    return desiredStateAt(step - 1) === desiredStateAt(until);
   }
 
   /** The state of the first run at the end of a stage. */

@@ -17,7 +17,7 @@ const shownLengthMax = 100;
  * Matches JSON strings of at least six characters. Shorter strings, and numbers such as Unix times, often
  * match by chance.
  */
-const distinctive = /^"(?![\d.]+")[^"]{6}/;
+const distinctiveString = /^"(?![\d.]+")[^"]{6}/;
 
 function isConstant(values: readonly unknown[]): boolean {
   return values.every((value) => value === values[0]);
@@ -36,22 +36,22 @@ function pathsOf(states: readonly State[], label: string): string[] {
  * other.
  */
 export function compareCheckpoints(references: readonly Checkpoint[], actual: Checkpoint): Difference[] {
-  const expected = references.map(({ now }) => now);
-  const labels = labelsOf([...expected, actual.now]);
+  const referenceStates = references.map(({ now }) => now);
+  const labels = labelsOf([...referenceStates, actual.now]);
   const comparableLabels = labels.filter((label) =>
-    isConstant([...expected, actual.now].map((state) => state.counts(label).existence)),
+    isConstant([...referenceStates, actual.now].map((state) => state.counts(label).existence)),
   );
   return [
-    ...labels.flatMap((label) => compareCounts(expected, actual.now, label)),
-    ...comparableLabels.flatMap((label) => compareFields(expected, actual.now, label)),
+    ...labels.flatMap((label) => compareCounts(referenceStates, actual.now, label)),
+    ...comparableLabels.flatMap((label) => compareFields(referenceStates, actual.now, label)),
     ...compareRandomValues(references, actual, comparableLabels),
   ];
 }
 
 /** Reports only the first count that differs, because the others follow from it. */
-function compareCounts(expected: readonly State[], actual: State, object: string): Difference[] {
+function compareCounts(referenceStates: readonly State[], actual: State, object: string): Difference[] {
   for (const name of countNames) {
-    const counts = expected.map((state) => state.counts(object)[name]);
+    const counts = referenceStates.map((state) => state.counts(object)[name]);
     const [expectedCount, actualCount] = [counts[0] ?? 0, actual.counts(object)[name]];
     if (!isConstant(counts) || actualCount === expectedCount) continue;
     return [{ in: name, object, path: '', text: `${object} ${countText(name, { expectedCount, actualCount })}` }];
@@ -70,13 +70,13 @@ function countText(
   return `${verb} ${formatTimes(actualCount)} instead of ${formatTimes(expectedCount)}`;
 }
 
-function compareFields(expected: readonly State[], actual: State, object: string): Difference[] {
-  const [firstPaths = new Set<string>(), secondPaths = firstPaths] = expected.map(
+function compareFields(referenceStates: readonly State[], actual: State, object: string): Difference[] {
+  const [firstPaths = new Set<string>(), secondPaths = firstPaths] = referenceStates.map(
     (state) => new Set(state.fields(object).keys()),
   );
   const randomPathPrefixes = randomPrefixes(firstPaths, secondPaths);
-  return pathsOf([...expected, actual], object).flatMap((path): Difference[] => {
-    const values = expected.map((state) => state.fields(object).get(path));
+  return pathsOf([...referenceStates, actual], object).flatMap((path): Difference[] => {
+    const values = referenceStates.map((state) => state.fields(object).get(path));
     const actualValue = actual.fields(object).get(path);
     if (values.includes(actualValue)) return [];
     if (!isConstant(values) && actualValue !== undefined) return [];
@@ -126,7 +126,7 @@ function compareRandomValues(
   const differences: Difference[] = [];
   for (const location of locations) {
     const values = references.map((run) => valueAt(run, location) ?? '');
-    if (isConstant(values) || !values.every((value) => distinctive.test(value))) continue;
+    if (isConstant(values) || !values.every((value) => distinctiveString.test(value))) continue;
     const key = values.join('\n');
     const firstLocation = firstLocations.get(key) ?? location;
     firstLocations.set(key, firstLocation);

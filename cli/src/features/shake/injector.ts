@@ -32,7 +32,7 @@ export class Injector {
   /** True from the start of a lasting fault until release(). */
   isActive = false;
   readonly #dependencies: InjectorDependencies;
-  readonly #handles: ApiFaultHandle[] = [];
+  readonly #faultHandles: ApiFaultHandle[] = [];
   #hasBegun = false;
   #occurrences = 0;
   #heldResource = '';
@@ -43,7 +43,7 @@ export class Injector {
   }
 
   get hasFired(): boolean {
-    return this.#hasBegun && this.#handles[0]?.hits !== 0;
+    return this.#hasBegun && this.#faultHandles[0]?.hits !== 0;
   }
 
   get keepsOperatorDown(): boolean {
@@ -122,7 +122,7 @@ export class Injector {
   release(): void {
     const { recorder, awaitedResources } = this.#dependencies;
     this.isActive = false;
-    for (const handle of this.#handles) handle.heal();
+    for (const handle of this.#faultHandles) handle.heal();
     if (this.plan.kind === 'miss') {
       awaitedResources.add(this.#heldResource);
       recorder.add({ is: 'fault', text: 'the watch ends with 410 Gone' });
@@ -161,6 +161,6 @@ export class Injector {
 
   #addApiFault(fault: Omit<ApiFault, 'kind'>): void {
     const { faults, user } = this.#dependencies;
-    this.#handles.push(faults.add(`shake-${fault.effect}`, { kind: 'api', user, ...fault }));
+    this.#faultHandles.push(faults.add(`shake-${fault.effect}`, { kind: 'api', user, ...fault }));
   }
 }

@@ -49,7 +49,7 @@ export class Recorder {
   readonly #reportedEvents = new Set<string>();
   readonly #repeats = new Map<
     string,
-    { count: number; readonly target: ObjectIdentity; readonly how: string }
+    { count: number; readonly target: ObjectIdentity; readonly description: string }
   >();
   #repeatsHighest = 0;
   #revision = 0;
@@ -130,7 +130,7 @@ export class Recorder {
   }
 
   /** Returns the event's object, unless it is ignored or another watch has had the same event. */
-  event(watch: ObservedRequest, { type, object, revision }: ObservedEvent): ObjectIdentity | undefined {
+  recordEvent(watch: ObservedRequest, { type, object, revision }: ObservedEvent): ObjectIdentity | undefined {
     const target = this.#targetOf(watch, object);
     if (target === undefined || this.#reportedEvents.has(`${revision} ${keyOf(target)}`)) return undefined;
     this.#reportedEvents.add(`${revision} ${keyOf(target)}`);
@@ -164,7 +164,7 @@ export class Recorder {
     const cause =
       busiestObject === undefined
         ? 'it keeps sending new requests'
-        : `${object} ${busiestObject.how} repeatedly (${busiestObject.count} times)`;
+        : `${object} ${busiestObject.description} repeatedly (${busiestObject.count} times)`;
     return { in: 'rest', object, path: '', text: `the operator does not settle: ${cause}` };
   }
 
@@ -172,9 +172,9 @@ export class Recorder {
     this.entries.push({ step: this.step, ...event });
   }
 
-  #countRepeat(target: ObjectIdentity, how: string): void {
+  #countRepeat(target: ObjectIdentity, description: string): void {
     const count = (this.#repeats.get(keyOf(target))?.count ?? 0) + 1;
-    this.#repeats.set(keyOf(target), { count, target, how });
+    this.#repeats.set(keyOf(target), { count, target, description });
     this.#repeatsHighest = Math.max(this.#repeatsHighest, count);
   }
 

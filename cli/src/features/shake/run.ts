@@ -9,7 +9,7 @@ import { Client, isNotFound } from '@kubelab/client';
 import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
 import { type Cluster, ManifestError } from 'kubelab';
-import { apiFaultsOf, hasServiceAccount, internalsOf } from 'kubelab/for-commands';
+import { apiFaultsOf, hasDefaultServiceAccount, internalsOf } from 'kubelab/for-commands';
 import type { Baseline } from './baseline.js';
 import type { Difference, Run, Stage } from './contract.js';
 import type { IgnoreRule } from './ignores.js';
@@ -96,8 +96,8 @@ class ScenarioRun {
   #lastCounts = { activity: 0, changes: 0 };
   #idleMs = 0;
   #unchangedMs = 0;
-  #faultMs = 0;
-  #exits = 0;
+  #faultActiveMs = 0;
+  #exitCount = 0;
   #hasEverConnected = false;
   /** The time of the operator's start, until its first request. */
   #startingSinceMs: number | undefined;
@@ -172,8 +172,8 @@ class ScenarioRun {
         const target = this.#recorder.recordResponse(request, response);
         return target && this.#injector?.afterWrite(request, target);
       },
-      event: (watch, event) => {
-        const target = this.#recorder.event(watch, event);
+      onEvent: (watch, event) => {
+        const target = this.#recorder.recordEvent(watch, event);
         if (target !== undefined) this.#injector?.beforeEvent(event.type, target);
       },
     };
@@ -191,7 +191,7 @@ class ScenarioRun {
 
   async #runStage({ step, text, steps }: Stage): Promise<void> {
     this.#recorder.beginStage(step, text);
-    this.#exits = 0;
+    this.#exitCount = 0;
     this.#unchangedMs = 0;
     this.#lastCounts.changes = 0;
     await this.#injector?.beforeStage();
@@ -217,15 +217,15 @@ class ScenarioRun {
 
   async #applyStep(step: Step): Promise<void> {
     const client = this.#client;
-    const until = async (description: string, holds: () => Promise<boolean>) => {
+    const until = async (description: string, condition: () => Promise<boolean>) => {
       const endMs = this.#nowMs() + this.#settings.timeoutMs;
-      while (!(await holds())) {
+      while (!(await condition())) {
         if (this.#nowMs() > endMs) throw this.#stepFailure(step, `timed out waiting until ${description}`);
         await this.#tick();
       }
     };
     const makesServiceAccounts =
-      this.#injector?.isActive !== true && (await hasServiceAccount(client, 'kube-public'));
+      this.#injector?.isActive !== true && (await hasDefaultServiceAccount(client, 'kube-public'));
     for (const change of stepOperations({ client, until, makesServiceAccounts }, step))
       this.#recorder.add({ is: 'input', target: await this.#retryOnWebhookFailure(change) });
   }
@@ -279,7 +279,7 @@ class ScenarioRun {
 
   #stepFailure({ do: kind, line, text }: Step, reason: string): Differs {
     const failure = { in: 'step', object: '', path: '', text: `line ${line}, ${text}: ${reason}` } as const;
-    return new Differs([...(kind === 'expect' ? this.#differences() : []), failure]);
+    return new Differs([...(kind === 'expect' ? this.#findDifferences() : []), failure]);
   }
 
   /** Waits until the cluster settles. Throws `Differs` if its state is then not the expected one. */
@@ -298,7 +298,7 @@ class ScenarioRun {
       if (this.#isAsExpected()) return;
     }
     this.#awaitedWatches.clear();
-    const differences = this.#differences();
+    const differences = this.#findDifferences();
     if (differences.length > 0) throw new Differs(differences);
   }
 
@@ -323,7 +323,7 @@ class ScenarioRun {
 
   /** A baseline run has no expected state yet, so its activity is compared with that of the first run. */
   #isAsExpected(): boolean {
-    if (this.#injector !== undefined) return this.#differences().length === 0;
+    if (this.#injector !== undefined) return this.#findDifferences().length === 0;
     const { step, changeCount } = this.#recorder;
     const firstRunChanges = this.#baseline.runs[0]?.entries.filter(
       (entry) => entry.step === step && entry.is === 'change',
@@ -331,9 +331,9 @@ class ScenarioRun {
     return firstRunChanges !== undefined && changeCount >= firstRunChanges.length;
   }
 
-  #differences(): Difference[] {
+  #findDifferences(): Difference[] {
     const { entries, step } = this.#recorder;
-    return this.#injector === undefined ? [] : this.#baseline.differences(entries, step, this.#injector.plan);
+    return this.#injector === undefined ? [] : this.#baseline.findDifferences(entries, step, this.#injector.plan);
   }
 
   #failIfUnsettled(sinceMs: number): void {
@@ -374,8 +374,8 @@ class ScenarioRun {
     const { quietMs, patienceMs } = this.#settings;
     const idleMs = this.#recorder.activityCount === this.#lastCounts.activity ? this.#idleMs : 0;
     const requiredIdleMs = injector.plan.kind === 'stale' ? 2 * quietMs : quietMs;
-    if (this.#awaitedWatches.size === 0) this.#faultMs += this.#operator.isBusy() ? busyTickMs : tickMs;
-    if (idleMs >= (this.#awaitedWatches.size === 0 ? requiredIdleMs : patienceMs) || this.#faultMs >= 2 * patienceMs)
+    if (this.#awaitedWatches.size === 0) this.#faultActiveMs += this.#operator.isBusy() ? busyTickMs : tickMs;
+    if (idleMs >= (this.#awaitedWatches.size === 0 ? requiredIdleMs : patienceMs) || this.#faultActiveMs >= 2 * patienceMs)
       injector.release();
   }
 
@@ -385,16 +385,16 @@ class ScenarioRun {
     const { exitCode } = this.#operator;
     if (exitCode !== undefined) {
       this.#recorder.add({ is: 'note', text: `the operator exits with ${exitCode}` });
-      this.#exits += 1;
+      this.#exitCount += 1;
       // An operator may legitimately exit on stale data, so heal the fault before the exits are reported as a
       // bug.
-      if (this.#exits >= exitsMax / 2 && this.#injector?.isActive) this.#injector.release();
+      if (this.#exitCount >= exitsMax / 2 && this.#injector?.isActive) this.#injector.release();
       if (!this.#hasEverConnected)
         await this.#giveUp(`exited with ${exitCode} before its first request for objects`);
-      if (this.#exits >= exitsMax)
+      if (this.#exitCount >= exitsMax)
         await this.#giveUp(`exited ${exitsMax} times in one step, last with ${exitCode}`);
       await this.#operator.kill();
-      await world.timers.sleep(restartDelayMs * 2 ** (this.#exits - 1));
+      await world.timers.sleep(restartDelayMs * 2 ** (this.#exitCount - 1));
     } else if (this.#nowMs() - (this.#startingSinceMs ?? this.#nowMs()) > timeoutMs)
       await this.#giveUp(
         `sent no request within ${formatDuration(timeoutMs)} (--timeout); it must use the file in $KUBECONFIG, or get {kubeconfig} as an argument`,

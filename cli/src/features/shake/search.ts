@@ -88,7 +88,7 @@ class Search {
     await this.#explore().catch((error: unknown) => {
       if (error !== signal.reason) throw error;
     });
-    const unsettledRun = failedRun(this.#baseline);
+    const unsettledRun = findFailedRun(this.#baseline);
     const reason = signal.aborted ? 'the search was interrupted' : 'the time budget was used up';
     return {
       title: this.#options.title,
@@ -111,9 +111,9 @@ class Search {
               group
                 .toSorted(compareBySimplicity)
                 .slice(0, 1)
-                .map((shortest) => this.#finding(shortest, group)),
+                .map((shortest) => this.#buildFinding(shortest, group)),
             )
-          : [this.#finding({ run: unsettledRun, steps: stepsOf(this.#baseline, unsettledRun) }, [])],
+          : [this.#buildFinding({ run: unsettledRun, steps: stepsOf(this.#baseline, unsettledRun) }, [])],
     };
   }
 
@@ -121,7 +121,7 @@ class Search {
     const { stages, plans, kinds, jobs, shrinks } = this.#options;
     this.#tools.progress('Running the scenario twice without faults');
     this.#baseline = await this.#recordBaseline(stages);
-    const failedBaselineRun = failedRun(this.#baseline);
+    const failedBaselineRun = findFailedRun(this.#baseline);
     const [difference] = failedBaselineRun?.differences ?? [];
     if (difference?.in === 'step')
       throw new UsageError(
@@ -149,7 +149,7 @@ class Search {
 
   async #recordBaseline(stages: readonly Stage[]): Promise<Baseline> {
     const singleRunBaseline = await this.#withRun(new Baseline(stages, [], this.#options.ignores));
-    return failedRun(singleRunBaseline) === undefined ? this.#withRun(singleRunBaseline) : singleRunBaseline;
+    return findFailedRun(singleRunBaseline) === undefined ? this.#withRun(singleRunBaseline) : singleRunBaseline;
   }
 
   async #withRun(baseline: Baseline): Promise<Baseline> {
@@ -182,8 +182,8 @@ class Search {
     if (firstRun.hasFired && this.#failures.has(symptomOf(firstRun.differences)))
       return this.#recordFailure(plan, firstRun);
     // Adds a third baseline run, because two runs can agree by chance on a value that varies.
-    this.#thirdRun ??= this.#withRun(this.#baseline).then((extended) => {
-      if (failedRun(extended) === undefined) this.#baseline = extended;
+    this.#thirdRun ??= this.#withRun(this.#baseline).then((extendedBaseline) => {
+      if (findFailedRun(extendedBaseline) === undefined) this.#baseline = extendedBaseline;
     });
     await this.#thirdRun;
     const confirmationRun = await this.#tools.run({
@@ -228,7 +228,7 @@ class Search {
       const baseline = await this.#recordBaseline(
         this.#options.stages.filter(({ step }) => step !== omitted && steps.includes(step)),
       );
-      if (failedRun(baseline) !== undefined) continue;
+      if (findFailedRun(baseline) !== undefined) continue;
       const run = await this.#tools.run({ baseline, plan });
       if (!run.hasFired || symptomOf(run.differences) !== symptom) continue;
       steps = stepsOf(baseline, run);
@@ -236,7 +236,7 @@ class Search {
     }
   }
 
-  #finding(
+  #buildFinding(
     { plan, run, steps }: Omit<Failure, 'plan'> & { plan?: Plan },
     group: readonly Failure[],
   ): Finding {
@@ -266,7 +266,7 @@ function withoutDifference({ hasFired }: Run): [Outcome, reason: string] {
     : ['notFired', 'the request or event that triggers the fault did not occur'];
 }
 
-function failedRun({ runs }: Baseline): Run | undefined {
+function findFailedRun({ runs }: Baseline): Run | undefined {
   return runs.find(({ differences }) => differences.length > 0);
 }
 

@@ -36,20 +36,20 @@ export class State {
   readonly touched = new Set<string>();
   readonly #groups = new Map<string, Group>();
   readonly #placeholders = new Map<string, string>();
-  readonly #generatedNames: RegExp | undefined;
+  readonly #generatedNamePattern: RegExp | undefined;
   readonly #ignores: readonly IgnoreRule[];
 
   constructor(entries: readonly Entry[], step: number, stableNames: StableNames, ignores: readonly IgnoreRule[]) {
     this.#ignores = ignores;
-    const generated = new Set<string>();
+    const generatedNames = new Set<string>();
     for (const entry of entries) {
       if (entry.is !== 'change' || entry.step > step) continue;
       this.#applyChange(stableNames.labelWithOwner(entry.target), entry);
       const label = stableNames.label(entry.target);
       this.#addPlaceholders(label, entry);
-      if (isGenerated(label)) generated.add(entry.target.name);
+      if (isGenerated(label)) generatedNames.add(entry.target.name);
     }
-    this.#generatedNames = patternOfNames(generated);
+    this.#generatedNamePattern = patternOfNames(generatedNames);
   }
 
   counts(label: string): Readonly<Counts> {
@@ -112,7 +112,7 @@ export class State {
 
   #withPlaceholders(text: string): string {
     const placeholder = (match: string) => this.#placeholders.get(match) ?? match;
-    const textWithStableNames = this.#generatedNames === undefined ? text : text.replace(this.#generatedNames, placeholder);
+    const textWithStableNames = this.#generatedNamePattern === undefined ? text : text.replace(this.#generatedNamePattern, placeholder);
     return textWithStableNames
       .replace(uid, placeholder)
       .replace(ipPattern, placeholder)

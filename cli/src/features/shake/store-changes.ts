@@ -43,12 +43,12 @@ export async function followStore(
   const { header, kvs } = await store.range(allObjects);
   for (const kv of kvs) emitChange('ADDED', kv, header.revision);
   const watch = store.watch({ ...allObjects, startRevision: header.revision + 1, prevKv: true }, { signal });
-  const follow = async () => {
+  const forwardEvents = async () => {
     for await (const { events } of watch)
       for (const { type, kv, prevKv } of events) {
         if (type === 'put') emitChange(kv.version === 1 ? 'ADDED' : 'MODIFIED', kv, kv.modRevision);
         else if (prevKv !== undefined) emitChange('DELETED', prevKv, kv.modRevision);
       }
   };
-  follow().catch(onError);
+  forwardEvents().catch(onError);
 }

@@ -82,7 +82,7 @@ export async function createWebhookClusterStarter(
   const { certPem, keyPem } = await issueCertificate(authority, subject, validity());
   const caBundle = Buffer.from(authority.certPem).toString('base64');
   let offset = random.int(webhookPorts.count);
-  const freePort = async () => {
+  const findFreePort = async () => {
     for (let tries = picksPorts ? webhookPorts.count : 1; tries > 0; tries -= 1) {
       offset = (offset + 1) % webhookPorts.count;
       const port = picksPorts ? webhookPorts.first + offset : defaultPort;
@@ -95,7 +95,7 @@ export async function createWebhookClusterStarter(
     );
   };
   return async () => {
-    const port = await freePort();
+    const port = await findFreePort();
     const { crds, manifests } = structuredClone(objects);
     for (const webhook of [...crds, ...manifests].flatMap(operatorWebhooks)) {
       const url = `https://${host}:${port}${fieldAt(webhook, 'clientConfig', 'service', 'path') ?? ''}`;

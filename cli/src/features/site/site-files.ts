@@ -38,7 +38,7 @@ const lab: Format = {
   },
 };
 
-const exercise: Format = {
+const exerciseFormat: Format = {
   pattern: 'NAME.yaml',
   mainFile: (entry) => (/^[^.].*\.ya?ml$/.test(entry) ? entry : undefined),
   read: readExerciseFile,
@@ -60,8 +60,8 @@ export async function readSiteFiles(disk: Disk, root: string, customFolders: Cus
   const folders = [
     [builtInFolder('labs'), lab, 'examples/labs'],
     [customFolders.labs, lab, 'examples/labs'],
-    [builtInFolder('exercises'), exercise, 'examples/exercises'],
-    [customFolders.exercises, exercise, 'own/exercises'],
+    [builtInFolder('exercises'), exerciseFormat, 'examples/exercises'],
+    [customFolders.exercises, exerciseFormat, 'own/exercises'],
   ] as const;
   for (const [folder, format, destination] of folders)
     for (const [path, text] of folder === undefined ? [] : await readFolder(disk, folder, format))

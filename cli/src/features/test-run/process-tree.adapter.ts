@@ -90,7 +90,7 @@ class SpawnedTree implements ProcessTree {
   readonly #child: ChildProcess;
   readonly #markerVariable: string;
   readonly #group: number | undefined;
-  #ending: Promise<void> | undefined;
+  #termination: Promise<void> | undefined;
 
   constructor(child: ChildProcess, variable: string, group: number | undefined) {
     this.pid = child.pid;
@@ -110,8 +110,8 @@ class SpawnedTree implements ProcessTree {
   }
 
   end(graceMs: number): Promise<void> {
-    this.#ending ??= this.#terminate(graceMs);
-    return this.#ending;
+    this.#termination ??= this.#terminate(graceMs);
+    return this.#termination;
   }
 
   async #terminate(graceMs: number): Promise<void> {

@@ -22,7 +22,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import { receivesFirstByte } from './first-byte.adapter.js';
 
 const pollMs = 100;
-const firstByteMs = 1_000;
+const firstByteTimeoutMs = 1_000;
 export interface ApplyContext {
   readonly host: CommandHost;
   readonly cluster: ClusterOptions;
@@ -135,7 +135,7 @@ async function isServed(
     if (port === undefined || ip === 'None' || ip === '') return true;
     const address = addressOfService(context, ip, port);
     if (address !== undefined)
-      return receivesFirstByte(address, isLastTarget ? firstByteMs : firstByteMs / 2);
+      return receivesFirstByte(address, isLastTarget ? firstByteTimeoutMs : firstByteTimeoutMs / 2);
     // The CLI cannot connect to the Service, so check for a ready endpoint instead.
     const { subsets = [] } = await client.for<Endpoints>(endpointsKind).get(namespace, object.metadata.name);
     return subsets.some(({ addresses = [] }) => addresses.length > 0);

@@ -42,10 +42,10 @@ export class LiveMessages {
     const { lastBatch = [], received = [] } = this.#senders.get(name) ?? {};
     const reported = new MessageCounts();
     for (const record of lastBatch) reported.add(record);
-    const [firstMs = 0, lastMs = 0] = [lastBatch[0]?.timeMs, lastBatch.at(-1)?.timeMs];
+    const [batchStartMs = 0, lastMs = 0] = [lastBatch[0]?.timeMs, lastBatch.at(-1)?.timeMs];
     const unreported = received
       .splice(0)
-      .filter((record) => record.timeMs >= firstMs && !reported.remove(record) && record.timeMs >= lastMs);
+      .filter((record) => record.timeMs >= batchStartMs && !reported.remove(record) && record.timeMs >= lastMs);
     const substitutes = new MessageCounts();
     for (const record of unreported) substitutes.add(record);
     this.#substitutes.set(name, substitutes);

@@ -42,7 +42,7 @@ export interface ObjectRevision {
  * Converts the states, which must be in order, to revisions. The first state is not necessarily the object's
  * creation.
  */
-export function historyOf(
+export function describeRevisions(
   states: readonly StoredState[],
   spans: readonly SpanRecord[],
   hideValues: boolean,
@@ -54,15 +54,15 @@ export function historyOf(
     const previousState = type === 'created' ? undefined : states[index - 1];
     const writeSpan = writeSpanOf(state, spans);
     const causes = writeSpan === undefined ? [] : causesOf(writeSpan, spansById);
-    const guess = inferWriter(state, followsGap ? undefined : previousState);
+    const inferredWriter = inferWriter(state, followsGap ? undefined : previousState);
     const user = change?.user ?? causes[0]?.attributes['enduser.id'];
     return {
       revision,
       version,
       type,
-      managers: (change === undefined ? guess.entries : [change]).map(managerText),
+      managers: (change === undefined ? inferredWriter.entries : [change]).map(managerText),
       user: user === undefined ? undefined : String(user),
-      timeMs: change?.timeMs ?? writeSpan?.startMs ?? guess.timeMs,
+      timeMs: change?.timeMs ?? writeSpan?.startMs ?? inferredWriter.timeMs,
       changes: previousState === undefined ? [] : differences(previousState, state, hideValues),
       because: reasonOf(causes),
       firstCause: firstCauseOf(causes),
@@ -116,8 +116,8 @@ function inferWriter(
     return { entries: entriesOf(object), timeMs: timeOf(object.metadata?.creationTimestamp) };
   if (previousState === undefined) return { entries: [], timeMs: null };
   const entryKey = (entry: ManagedFieldsEntry) => `${managerText(entry)} ${entry.operation} ${entry.time}`;
-  const earlier = new Set(entriesOf(previousState.object).map(entryKey));
-  const entries = entriesOf(object).filter((entry) => !earlier.has(entryKey(entry)));
+  const previousEntryKeys = new Set(entriesOf(previousState.object).map(entryKey));
+  const entries = entriesOf(object).filter((entry) => !previousEntryKeys.has(entryKey(entry)));
   return { entries, timeMs: timeOf(entries[0]?.time) };
 }
 
@@ -147,9 +147,9 @@ function reasonOf(causes: readonly SpanRecord[]): string | undefined {
   // If the client reports no spans, describe the write from the apiserver's request span.
   if (actor === undefined || isContinued(request))
     return `${request.instance}: ${request.name} by ${String(request.attributes['enduser.id'])}`;
-  const event = causes.slice(causes.indexOf(actor)).find(({ name }) => name.startsWith('watch '));
-  if (event === undefined) return decisionText(actor);
-  return `${actor.instance}: ${actor.name}, after ${event.name.slice('watch '.length)} ${spanSubject(event)} changed`;
+  const watchSpan = causes.slice(causes.indexOf(actor)).find(({ name }) => name.startsWith('watch '));
+  if (watchSpan === undefined) return decisionText(actor);
+  return `${actor.instance}: ${actor.name}, after ${watchSpan.name.slice('watch '.length)} ${spanSubject(watchSpan)} changed`;
 }
 
 function firstCauseOf(causes: readonly SpanRecord[]): string | undefined {

@@ -102,7 +102,7 @@ export async function statesOf(sources: Sources): Promise<ObjectStates> {
   const states: StoredState[] = [];
   let followsGap = false;
   for (const [index, link] of links.entries()) {
-    followsGap ||= index > 0 && !follows(link, links[index - 1]);
+    followsGap ||= index > 0 && !directlyFollows(link, links[index - 1]);
     if (link.record?.heartbeats !== undefined) continue;
     states.push({ ...stateOf(link), followsGap: followsGap && states.length > 0 });
     followsGap = false;
@@ -153,23 +153,23 @@ async function linksOf({ kept, currentEntry, store }: Sources): Promise<Revision
         existingLink.version = version;
         return;
       }
-      const earlier: KeyValue | null | undefined = version === 1 ? null : await store.read(revision - 1);
-      const previous = earlier === null ? 0 : (earlier?.modRevision ?? 'unknown');
+      const earlierEntry: KeyValue | null | undefined = version === 1 ? null : await store.read(revision - 1);
+      const previous = earlierEntry === null ? 0 : (earlierEntry?.modRevision ?? 'unknown');
       links.splice(index, 0, { revision, previous, version, kv });
-      kv = earlier;
+      kv = earlierEntry;
     }
   };
   const reported = [...links];
   await insert(currentEntry, links.findLastIndex(({ revision }) => revision < (currentEntry?.modRevision ?? 0)) + 1);
   for (const [index, link] of [...reported.entries()].reverse()) {
-    const hasGapBefore = index > 0 ? !follows(link, reported[index - 1]) : !kept.hasOlder;
+    const hasGapBefore = index > 0 ? !directlyFollows(link, reported[index - 1]) : !kept.hasOlder;
     if (hasGapBefore && typeof link.previous === 'number' && link.previous > 0)
       await insert(await store.read(link.previous), links.indexOf(link));
   }
   return links;
 }
 
-function follows({ previous }: RevisionLink, previousLink: RevisionLink | undefined): boolean {
+function directlyFollows({ previous }: RevisionLink, previousLink: RevisionLink | undefined): boolean {
   if (previous === 0) return previousLink?.version === 0;
   return previous === 'renewal' || previous === previousLink?.revision;
 }

@@ -1,5 +1,5 @@
 import type { PodCut } from '@kubelab/chaos';
-import { flowEndText, flowText, involves, type PodFlow, podFlows } from '@kubelab/history/pod-flows';
+import { endpointText, flowText, involves, type PodFlow, podFlows } from '@kubelab/history/pod-flows';
 import type { ObservedPod } from '@kubelab/history/sockets';
 import type { MessageRecord } from '@kubelab/telemetry';
 import { shortKey, socketText } from '@kubelab/telemetry/connections';
@@ -34,7 +34,7 @@ export function isTraffic(record: MessageRecord): record is TrafficRecord {
 /** Reports how the sockets of one pod, and the faults that block its traffic, change over time. */
 export class PodTraffic {
   readonly #podKey: string;
-  readonly #printed = new Map<string, { readonly fact: TrafficState; readonly timeMs: number }>();
+  readonly #printed = new Map<string, { readonly trafficState: TrafficState; readonly timeMs: number }>();
 
   /** `key` is `NAMESPACE/NAME`. */
   constructor(key: string) {
@@ -44,27 +44,27 @@ export class PodTraffic {
   takeChanges(evidence: TrafficEvidence): TrafficRecord[] {
     const { timeMs, pods } = evidence;
     const observed = pods.find(({ pod }) => pod === this.#podKey);
-    const currentStates = this.#factsOf(evidence, observed);
+    const currentStates = this.#statesOf(evidence, observed);
     const changes: TrafficState[] = [];
-    for (const [id, { fact }] of this.#printed) {
+    for (const [id, { trafficState }] of this.#printed) {
       if (currentStates.has(id)) continue;
       this.#printed.delete(id);
-      if (fact.flow === undefined) changes.push({ ...fact, state: 'healed' });
+      if (trafficState.flow === undefined) changes.push({ ...trafficState, state: 'healed' });
       else if (observed !== undefined && !observed.isTruncated)
-        changes.push({ ...fact, state: 'closed', detail: '' });
+        changes.push({ ...trafficState, state: 'closed', detail: '' });
     }
-    for (const [id, fact] of currentStates) {
+    for (const [id, trafficState] of currentStates) {
       const lastPrinted = this.#printed.get(id);
-      const isDue = fact.flow === undefined || timeMs - (lastPrinted?.timeMs ?? 0) >= repeatMs;
-      if (fact.state === lastPrinted?.fact.state && (fact.detail === lastPrinted.fact.detail || !isDue)) continue;
-      this.#printed.set(id, { fact, timeMs });
-      changes.push(fact);
+      const isDue = trafficState.flow === undefined || timeMs - (lastPrinted?.timeMs ?? 0) >= repeatMs;
+      if (trafficState.state === lastPrinted?.trafficState.state && (trafficState.detail === lastPrinted.trafficState.detail || !isDue)) continue;
+      this.#printed.set(id, { trafficState, timeMs });
+      changes.push(trafficState);
     }
     return changes.map((traffic) => ({
       timeMs,
       direction: 'send',
-      from: traffic.flow ? flowEndText(traffic.flow.client) : traffic.subject,
-      to: traffic.flow ? flowEndText(traffic.flow.server) : traffic.subject,
+      from: traffic.flow ? endpointText(traffic.flow.client) : traffic.subject,
+      to: traffic.flow ? endpointText(traffic.flow.server) : traffic.subject,
       kind: `sockets ${traffic.state}`,
       key: this.#podKey,
       bytes: 0,
@@ -73,28 +73,28 @@ export class PodTraffic {
     }));
   }
 
-  #factsOf({ pods, blockingFaults }: TrafficEvidence, observed: ObservedPod | undefined): Map<string, TrafficState> {
+  #statesOf({ pods, blockingFaults }: TrafficEvidence, observed: ObservedPod | undefined): Map<string, TrafficState> {
     const subject = shortKey(this.#podKey);
-    const facts = new Map<string, TrafficState>();
+    const states = new Map<string, TrafficState>();
     if (observed !== undefined) {
       const sockets = observed.listening.map(
         (socket) => `${socketText(socket)}/${socket.protocol.toLowerCase()}`,
       );
-      facts.set('pod', { state: 'listening', subject, detail: sockets.join(', ') || 'on no port' });
+      states.set('pod', { state: 'listening', subject, detail: sockets.join(', ') || 'on no port' });
     } else if (this.#printed.has('pod')) {
-      facts.set('pod', { state: 'not observed', subject, detail: 'its sockets are no longer reported' });
+      states.set('pod', { state: 'not observed', subject, detail: 'its sockets are no longer reported' });
     }
     for (const { id, text } of blockingFaults.filter(({ targets }) => targets.has(this.#podKey))) {
-      facts.set(`fault ${id}`, { state: 'cut', subject, detail: `fault ${id}: ${text}`, faultId: id });
+      states.set(`fault ${id}`, { state: 'cut', subject, detail: `fault ${id}: ${text}`, faultId: id });
     }
     for (const flow of podFlows(pods).filter((each) => involves(each, { kind: 'pod', key: this.#podKey }))) {
-      facts.set(flow.id, flowFact(flow, blockingFaults));
+      states.set(flow.id, flowState(flow, blockingFaults));
     }
-    return facts;
+    return states;
   }
 }
 
-function flowFact(flow: PodFlow, cuts: readonly PodCut[]): TrafficState {
+function flowState(flow: PodFlow, cuts: readonly PodCut[]): TrafficState {
   const { client, server } = flow;
   const isBetweenPods = client.kind === 'pod' && server.kind === 'pod';
   const isIdle = flow.stalled > 0 || flow.receivedBytesPerSecond === 0;

@@ -25,7 +25,7 @@ interface PodTrafficOptions {
   readonly queries: ComponentQueries;
   /** `NAMESPACE/NAME` */
   readonly pod: string;
-  readonly forever: boolean;
+  readonly follow: boolean;
   readonly signal: AbortSignal;
   /** Receives each record. */
   readonly take: (record: TrafficRecord) => void;
@@ -35,10 +35,10 @@ interface PodTrafficOptions {
 
 /**
  * For `kubelab trace --about pod/NAME`: reports the pod's open connections, and the faults that block its
- * traffic. With `forever`, it then reports changes until `signal` aborts.
+ * traffic. With `follow`, it then reports changes until `signal` aborts.
  */
 export async function readPodTraffic(options: PodTrafficOptions): Promise<void> {
-  const { pod, forever, signal, take, warn } = options;
+  const { pod, follow, signal, take, warn } = options;
   const { clock, timers } = options.context.world;
   const traffic = new PodTraffic(pod);
   const warned = new Set<string>();
@@ -58,7 +58,7 @@ export async function readPodTraffic(options: PodTrafficOptions): Promise<void> 
     if (signal.aborted) return;
     blockingFaults = latestCuts ?? blockingFaults;
     for (const record of traffic.takeChanges({ timeMs: clock.nowMs(), pods, blockingFaults })) take(record);
-    if (!forever) return;
+    if (!follow) return;
     await timers.sleep(socketSampleMs, signal).catch(() => waitForAbort(signal));
   }
 }

@@ -22,7 +22,7 @@ const settleMs = 300;
 const pendingMax = 100_000;
 /** The interval at which components and etcd members are polled for their status. */
 const statusPollMs = 500;
-const flushMs = 1_000;
+const flushIntervalMs = 1_000;
 
 /**
  * Returns the incidents to append when the recording stops. They may be appended out of order, because
@@ -51,7 +51,7 @@ export async function flushPeriodically(
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {
-    await pause(world.timers, flushMs, signal);
+    await pause(world.timers, flushIntervalMs, signal);
     recorder.flush(false);
     await file.flush();
   }
@@ -85,7 +85,7 @@ export class Recorder {
   readers(): Promise<void>[] {
     const { specs, clients, startedAtMs, host, stop } = this.#options;
     const { timers } = host.world;
-    const feed = { sinceMs: startedAtMs, signal: stop.signal };
+    const feedOptions = { sinceMs: startedAtMs, signal: stop.signal };
     const componentClients = specs.flatMap(({ name }) => {
       const client = clients.get(name);
       return client === undefined ? [] : [client];
@@ -93,20 +93,20 @@ export class Recorder {
     return [
       ...componentClients.map((client) =>
         readFeed(timers, client, {
-          ...feed,
+          ...feedOptions,
           method: 'debug.messages',
           take: (head) => this.#addMessages(head),
         }),
       ),
       ...componentClients.map((client) =>
         readFeed(timers, client, {
-          ...feed,
+          ...feedOptions,
           method: 'debug.spans.follow',
           take: (head) => this.#addSpans(head),
         }),
       ),
       ...this.#chaosClients().map((client) =>
-        readFeed(timers, client, { ...feed, method: 'chaos.follow', take: (head) => this.#addFault(head) }),
+        readFeed(timers, client, { ...feedOptions, method: 'chaos.follow', take: (head) => this.#addFault(head) }),
       ),
       this.#pollStates(),
     ];

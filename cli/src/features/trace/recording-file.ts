@@ -24,7 +24,7 @@ export interface RecordingFile {
 
 export async function createRecordingFile(disk: Disk, path: string): Promise<RecordingFile> {
   const file = await disk.open(path, { create: true, truncate: true });
-  return path.endsWith('.gz') ? gzipWriter(file) : plainWriter(file);
+  return path.endsWith('.gz') ? createGzipWriter(file) : plainWriter(file);
 }
 
 function plainWriter(file: DiskFile): RecordingFile {
@@ -46,7 +46,7 @@ function plainWriter(file: DiskFile): RecordingFile {
   };
 }
 
-function gzipWriter(file: DiskFile): RecordingFile {
+function createGzipWriter(file: DiskFile): RecordingFile {
   const gzip = createGzip();
   const compressedParts: Uint8Array[] = [];
   let position = 0;
@@ -63,12 +63,12 @@ function gzipWriter(file: DiskFile): RecordingFile {
       await save();
     },
     close: async () => {
-      const finished = new Promise<void>((resolve, reject) => {
+      const streamEnd = new Promise<void>((resolve, reject) => {
         gzip.once('end', resolve);
         gzip.once('error', reject);
       });
       gzip.end();
-      await finished;
+      await streamEnd;
       await save();
       await file.close();
     },
@@ -112,11 +112,11 @@ async function* readChunks(file: DiskFile, size: number): AsyncIterable<Uint8Arr
 
 async function* unzipped(path: string, parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const gunzip = createGunzip({ finishFlush: syncFlush });
-  const feeding = (async () => {
-    for await (const part of parts) if (!gunzip.write(part)) await drained(gunzip);
+  const inputPump = (async () => {
+    for await (const part of parts) if (!gunzip.write(part)) await waitForDrain(gunzip);
     gunzip.end();
   })();
-  feeding.catch((error: unknown) =>
+  inputPump.catch((error: unknown) =>
     gunzip.destroy(error instanceof Error ? error : new Error(String(error))),
   );
   try {
@@ -125,10 +125,10 @@ async function* unzipped(path: string, parts: AsyncIterable<Uint8Array>): AsyncI
     if (error instanceof RecordingError || !(error instanceof Error)) throw error;
     throw new UsageError(`${path} cannot be read as gzip: ${error.message}`);
   }
-  await feeding;
+  await inputPump;
 }
 
-function drained(gunzip: ReturnType<typeof createGunzip>): Promise<void> {
+function waitForDrain(gunzip: ReturnType<typeof createGunzip>): Promise<void> {
   return new Promise((resolve) => {
     gunzip.once('drain', resolve);
     gunzip.once('close', resolve);

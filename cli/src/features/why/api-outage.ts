@@ -61,10 +61,10 @@ export async function probeApi(
   const findApiserver = (wanted: string | undefined) => apiservers.find(({ name }) => name === wanted);
   const consistentRead = firstSuccess(apiservers.map((spec) => queries.one(spec, createRenewalQuery({}))));
   const queryTimeout = withQueryTimeout(world, () => consistentRead);
-  const early = await Promise.race([consistentRead, world.timers.sleep(headStartMs)]);
-  if (early) return { apiserver: findApiserver(early.name) };
+  const quickResult = await Promise.race([consistentRead, world.timers.sleep(headStartMs)]);
+  if (quickResult) return { apiserver: findApiserver(quickResult.name) };
 
-  const explain = async (): Promise<ApiState> => {
+  const diagnoseOutage = async (): Promise<ApiState> => {
     const [caches, roles] = await Promise.all([
       readCaches(queries, apiservers),
       queries.queryAll(members, raftRole),
@@ -84,10 +84,10 @@ export async function probeApi(
       cacheAsOfMs: newestCache?.value || undefined,
     };
   };
-  const explained = explain();
+  const outageState = diagnoseOutage();
   return Promise.race([
-    consistentRead.then((found) => (found ? { apiserver: findApiserver(found.name) } : explained)),
-    explained,
+    consistentRead.then((found) => (found ? { apiserver: findApiserver(found.name) } : outageState)),
+    outageState,
   ]);
 }
 

@@ -15,9 +15,9 @@ import {
   type Traffic,
   trafficOfPort,
 } from '@kubelab/history-service/diagnosis';
-import { failingDependencies } from './failing-dependencies.js';
+import { findFailingDependencies } from './failing-dependencies.js';
 import { clusterNotes, oldSettingsNotes, podNotes, trafficNotes } from './notes.js';
-import { findingsOf, podsOf } from './object-findings.js';
+import { collectFindings, podsOf } from './object-findings.js';
 import type { LastKnown } from './object-source.js';
 import type { LiveEvidence } from './read-evidence.js';
 
@@ -51,17 +51,17 @@ export async function diagnoseObject(
   const { lastKnown, nowMs } = evidence;
   const pods = await podsOf(evidence, target);
   const serving = target.kind === 'Ingress' ? await backendPods(evidence, target) : pods;
-  const [direct, dependencies, configChanges] = await Promise.all([
-    findingsOf(evidence, target, { pods, port }),
-    failingDependencies(evidence, serving),
+  const [directFindings, dependencies, configChanges] = await Promise.all([
+    collectFindings(evidence, target, { pods, port }),
+    findFailingDependencies(evidence, serving),
     findConfigChanges(evidence, serving),
   ]);
-  const findings = withDependencies(target, direct, dependencies.causes);
+  const findings = withDependencies(target, directFindings, dependencies.causes);
   const hasProblem = findings.some(isProblem);
   const causingChanges = findings.flatMap(({ changes }) => changes);
   const isService = target.kind === 'Service';
   const owners = isService && hasProblem ? await Promise.all(pods.map((pod) => sourceOf(evidence, pod))) : [];
-  const edited = [...direct.flatMap(({ links }) => links), ...owners.map(refOf)].filter(
+  const editableRefs = [...directFindings.flatMap(({ links }) => links), ...owners.map(refOf)].filter(
     ({ kind }) => kind === target.kind || !/^(Pod|ReplicaSet|Node|Kubelet|Component|Fault)$/.test(kind),
   );
   const unexplained = causingChanges.every(({ isCircumstantial }) => isCircumstantial)
@@ -73,7 +73,7 @@ export async function diagnoseObject(
     works: !hasProblem && lastKnown === undefined,
     lastKnown,
     findings: lastKnown ? findings.map(markUnconfirmed) : findings,
-    lastChange: causingChanges.length > 0 ? undefined : await lastChange(evidence, edited),
+    lastChange: causingChanges.length > 0 ? undefined : await lastChange(evidence, editableRefs),
     configurationChanges: unexplained,
     failures: traffic.failures,
     notes: [
@@ -105,16 +105,16 @@ async function backendPods(evidence: LiveEvidence, target: Target): Promise<Pod[
  */
 function withDependencies(
   target: Target,
-  direct: readonly Finding[],
+  directFindings: readonly Finding[],
   causes: readonly Finding[],
 ): readonly Finding[] {
   const rootOf = ({ links, changes }: Finding) => {
     const [link, change] = [links.at(-1), changes.at(-1)];
     return change ? `${nameOf(change)} ${change.timeMs}` : link && `${nameOf(link)} ${link.text}`;
   };
-  const roots = new Set(direct.map(rootOf));
-  const healthy = direct.find(({ state }) => state === 'works')?.links[0]?.text;
-  const text = healthy ? `${healthy}, but a dependency is failing` : 'has a failing dependency';
+  const roots = new Set(directFindings.map(rootOf));
+  const healthyText = directFindings.find(({ state }) => state === 'works')?.links[0]?.text;
+  const text = healthyText ? `${healthyText}, but a dependency is failing` : 'has a failing dependency';
   const dependencyFindings = causes
     .filter((cause) => !roots.has(rootOf(cause)) && roots.add(rootOf(cause)))
     .map(
@@ -125,7 +125,7 @@ function withDependencies(
         isExpected: undefined,
       }),
     );
-  return dependencyFindings.length === 0 ? direct : [...direct.filter(({ state }) => state !== 'works'), ...dependencyFindings];
+  return dependencyFindings.length === 0 ? directFindings : [...directFindings.filter(({ state }) => state !== 'works'), ...dependencyFindings];
 }
 
 /** Marks a healthy finding as uncertain, because it is based on stale objects from before an API outage. */

@@ -3,7 +3,7 @@ import { type FaultRecord, kindOf } from '@kubelab/chaos';
 import {
   prependSymptom,
   type Finding,
-  finding,
+  createFinding,
   get,
   diagnoseNotReady,
   probablyBecause,
@@ -19,7 +19,7 @@ import type { LiveEvidence } from './read-evidence.js';
  */
 
 export function faultFinding({ id, text }: FaultRecord, state: Finding['state'] = 'broken'): Finding {
-  const baseFinding = finding(state, { kind: 'Fault', namespace: '', name: id }, `is active: ${text}`);
+  const baseFinding = createFinding(state, { kind: 'Fault', namespace: '', name: id }, `is active: ${text}`);
   return { ...baseFinding, remedy: `To end the fault, run 'kubelab chaos heal ${id}'.`, isFault: true };
 }
 
@@ -36,7 +36,7 @@ export function findComponentFailure({ components, faults }: LiveEvidence, name:
   );
   if (fault !== undefined) return prependSymptom(ref, text, faultFinding(fault));
   const remedy = "'kubelab incidents' shows what happened, and how to bring it back.";
-  return { ...finding('broken', ref, text), remedy, isFault: true };
+  return { ...createFinding('broken', ref, text), remedy, isFault: true };
 }
 
 export function instancesOf({ components }: LiveEvidence, kind: string): string[] {

@@ -1,7 +1,7 @@
 import type { EndpointSlice, KubeObject, Namespace, Node, Service } from '@kubelab/api';
 import { allowed, PolicyIndex, packetFilterCondition, type Verdict } from '@kubelab/network-policy';
 import type { LastKnown } from './object-source.js';
-import { findNamed, findSource, type SourceObjects } from './why-source.js';
+import { requireNamed, findSource, type SourceObjects } from './why-source.js';
 import {
   addressDestination,
   type Destination,
@@ -133,9 +133,9 @@ function destinationsOf(
   const { kind, name } = target;
   switch (kind) {
     case 'pod':
-      return podDestination(findNamed(pods, { kindName: 'pod', name, namespace }), target);
+      return podDestination(requireNamed(pods, { kindName: 'pod', name, namespace }), target);
     case 'service':
-      return serviceDestinations(findNamed(services, { kindName: 'service', name, namespace }), slices, target);
+      return serviceDestinations(requireNamed(services, { kindName: 'service', name, namespace }), slices, target);
     case 'address':
       return addressDestination(index, target);
     default:

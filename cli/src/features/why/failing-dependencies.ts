@@ -15,7 +15,7 @@ import {
 import { isFinished } from '@kubelab/network-policy';
 import { systemServices } from '@kubelab/telemetry/connections';
 import { formatAgo, limited } from './notes.js';
-import { findingsOf, podsOf } from './object-findings.js';
+import { collectFindings, podsOf } from './object-findings.js';
 import type { LiveEvidence } from './read-evidence.js';
 
 const depthMax = 4;
@@ -47,7 +47,7 @@ export interface FailingDependencies {
  * For `kubelab why`: follows the pods' outgoing connections, breadth first, to the Services and pods that do
  * not work.
  */
-export async function failingDependencies(
+export async function findFailingDependencies(
   evidence: LiveEvidence,
   pods: readonly Pod[],
 ): Promise<FailingDependencies> {
@@ -55,7 +55,7 @@ export async function failingDependencies(
   const notes: string[] = [];
   const visited = new Set<string>();
   const sourcePods = new Set(pods.map(keyOf));
-  const paths = (await edgesOf(evidence, pods)).map((edge): [Edge, ...Edge[]] => [edge]);
+  const paths = (await findOutgoingEdges(evidence, pods)).map((edge): [Edge, ...Edge[]] => [edge]);
   // Each path lists its edges from the server back to the first client. The loop appends to `paths`.
   for (const path of paths) {
     const [edge] = path;
@@ -68,8 +68,8 @@ export async function failingDependencies(
       break;
     }
     visited.add(key);
-    const failure = await failureOf(evidence, edge, servers);
-    for (const next of await edgesOf(evidence, servers)) paths.push([next, ...path]);
+    const failure = await diagnoseEdge(evidence, edge, servers);
+    for (const next of await findOutgoingEdges(evidence, servers)) paths.push([next, ...path]);
     if (failure === undefined) continue;
     const chain = path.reduce(
       (cause, step) => prependSymptom(refOf(step.client), edgeText(step, evidence.nowMs), cause),
@@ -95,7 +95,7 @@ function edgeText({ server, lastSeenAtMs }: Edge, nowMs: number): string {
 }
 
 /** Returns the observed connections, latest first, and then the other Services that the settings name. */
-async function edgesOf(evidence: LiveEvidence, clientPods: readonly Pod[]): Promise<Edge[]> {
+async function findOutgoingEdges(evidence: LiveEvidence, clientPods: readonly Pod[]): Promise<Edge[]> {
   const pods = new Map(
     clientPods.filter((pod) => !isFinished(pod) && !pod.metadata.deletionTimestamp).map((pod) => [keyOf(pod), pod]),
   );
@@ -121,7 +121,7 @@ async function edgesOf(evidence: LiveEvidence, clientPods: readonly Pod[]): Prom
   return edges.filter(({ server }) => !systemServiceKeys.includes(`${server.namespace}/${server.name}`));
 }
 
-async function failureOf(
+async function diagnoseEdge(
   evidence: LiveEvidence,
   { client, server, port }: Edge,
   pods: readonly Pod[],
@@ -131,6 +131,6 @@ async function failureOf(
   const service = server.kind === 'Service' ? await get(evidence, 'Service', server) : undefined;
   const denial = service && (await diagnoseDenial(evidence, client, service));
   if (denial !== undefined) return denial;
-  const findings = await findingsOf(evidence, server, { pods, port, isInternal: true });
+  const findings = await collectFindings(evidence, server, { pods, port, isInternal: true });
   return worst(findings.filter((finding) => isProblem(finding) && finding.symptom !== 'deniedClients'));
 }

@@ -31,7 +31,7 @@ interface Scope extends ServiceUse {
  * Returns the findings of `kubelab why` for one object: problems visible in API objects, combined with
  * disruptions (active faults and failed components).
  */
-export async function findingsOf(
+export async function collectFindings(
   evidence: LiveEvidence,
   target: Target,
   scope: Scope,
@@ -41,7 +41,7 @@ export async function findingsOf(
       withStrandedClients(evidence, withComponentFailure(evidence, finding), { target, pods: scope.pods }),
     ),
   );
-  return mergeFindings(objectFindings, await disruptionsOf(evidence, target, scope));
+  return mergeFindings(objectFindings, await findDisruptions(evidence, target, scope));
 }
 
 /** A disruption replaces the findings that only describe its effects. Independent causes stay. */
@@ -85,7 +85,7 @@ export async function podsOf(evidence: LiveEvidence, target: Target): Promise<Po
   return ownedPods;
 }
 
-async function disruptionsOf(
+async function findDisruptions(
   evidence: LiveEvidence,
   target: Target,
   { pods, ...use }: Scope,

@@ -91,9 +91,9 @@ export async function withSession<T>(
       // values would go unredacted.
       const readsSecrets = lastKnown === undefined;
       const evidence = {
-        ...gatherEvidence(client, historyReaders(tryQuery), host.world.clock.nowMs(), { readsSecrets }),
+        ...gatherEvidence(client, createHistoryReaders(tryQuery), host.world.clock.nowMs(), { readsSecrets }),
         ...reachability,
-        dependencies: dependencyReader(tryQuery, gaps),
+        dependencies: createDependencyReader(tryQuery, gaps),
         faults,
         gaps,
         withoutHistory,
@@ -134,7 +134,7 @@ async function withOptionalHistory<T>(
 
 type OptionalQuery = <Response>(method: string, request: object) => Promise<Response | undefined>;
 
-function historyReaders(tryQuery: OptionalQuery): RecordedEvidence {
+function createHistoryReaders(tryQuery: OptionalQuery): RecordedEvidence {
   return {
     edits: async (location) => (await tryQuery<EditList>('edits', location))?.edits ?? [],
     traffic: async (service) => (await tryQuery<Traffic>('traffic', { service })) ?? {},
@@ -159,7 +159,7 @@ function lastLine(lines: readonly LogLine[]): string | undefined {
   return lastPart && whole.trimEnd().split('\n').at(-1);
 }
 
-function dependencyReader(tryQuery: OptionalQuery, gaps: string[]): LiveEvidence['dependencies'] {
+function createDependencyReader(tryQuery: OptionalQuery, gaps: string[]): LiveEvidence['dependencies'] {
   const listsByNamespace = new Map<string, Promise<DependencyList | undefined>>();
   return async (namespace) => {
     if (!listsByNamespace.has(namespace)) listsByNamespace.set(namespace, tryQuery('dependencies', { namespace }));

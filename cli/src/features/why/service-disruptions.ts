@@ -6,7 +6,7 @@ import {
   pluralize,
   diagnoseLostClients,
   type Finding,
-  finding,
+  createFinding,
   is,
   readyCount,
   refOf,
@@ -56,10 +56,10 @@ export async function podsBehind(
     return { ready, all: pods.filter((pod) => selects(service, pod)) };
   if (ready.length > 0) return { ready, all: ready };
   const edits = await evidence.edits({ kind: 'EndpointSlice', namespace });
-  const former = edits.map(({ before }) =>
+  const formerPods = edits.map(({ before }) =>
     isKubeObject(before) && is('EndpointSlice', before) ? listedIn([before]) : [],
   );
-  return { ready, all: former.findLast((listed) => listed.length > 0) ?? [] };
+  return { ready, all: formerPods.findLast((listed) => listed.length > 0) ?? [] };
 }
 
 /** Looks for faults, failed components and stalled connections between a Service's clients and its pods. */
@@ -110,13 +110,13 @@ export async function serviceDisruptions(
   } else if (cause !== undefined) {
     const isTotal = causes.length === ready.length && !isServing;
     const observed = isTotal ? 'cannot be reached' : 'fails for some connections';
-    const expected = isTotal ? 'may be unreachable' : 'may fail for some connections';
+    const predictedText = isTotal ? 'may be unreachable' : 'may fail for some connections';
     findings.push({
-      ...prependSymptom(ref, `${isFailing ? observed : expected}${suffix}`, cause),
+      ...prependSymptom(ref, `${isFailing ? observed : predictedText}${suffix}`, cause),
       state: isFailing ? 'broken' : 'doubtful',
     });
   } else if (stalled > 0 && !isServing && pathFindings.length === 0) {
-    findings.push({ ...finding('doubtful', ref, `may be unreachable${suffix}`), symptom: 'unexplained' });
+    findings.push({ ...createFinding('doubtful', ref, `may be unreachable${suffix}`), symptom: 'unexplained' });
   }
   const lostClientsFinding = await diagnoseLostClients(evidence, service);
   return [...findings, ...pathFindings, ...(lostClientsFinding ? [lostClientsFinding] : [])];
@@ -165,9 +165,9 @@ function pathDisruptions(
     type === 'NodePort' || type === 'LoadBalancer' ? kindFailure(evidence, 'load-balancer') : undefined;
   if (balancerFailure && !isInternal)
     findings.push(prependSymptom(ref, 'cannot be reached from outside the cluster', balancerFailure));
-  const dns = dnsDisruption(evidence, service);
-  if (dns)
-    findings.push(prependSymptom(ref, `${dns.state === 'broken' ? 'cannot' : 'may not'} be resolved by name`, dns));
+  const dnsFinding = dnsDisruption(evidence, service);
+  if (dnsFinding)
+    findings.push(prependSymptom(ref, `${dnsFinding.state === 'broken' ? 'cannot' : 'may not'} be resolved by name`, dnsFinding));
   return findings;
 }
 

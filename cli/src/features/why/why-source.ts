@@ -53,7 +53,7 @@ export function findSource(
 ): Source {
   const [name = '', prefix] = from.split('/').reverse();
   if (isIngress(from) && !hasPodWithKey(objects.pods, from)) {
-    const ingress = findNamed(objects.ingresses, { kindName: 'ingress', name, namespace });
+    const ingress = requireNamed(objects.ingresses, { kindName: 'ingress', name, namespace });
     return {
       name: 'the ingress controller',
       // If no ingress controller is running, a placeholder pod represents it.
@@ -64,7 +64,7 @@ export function findSource(
     };
   }
   const isKind = prefix === undefined || ['pod', 'pods', 'po'].includes(prefix);
-  const pod = findNamed(objects.pods, { kindName: 'pod', name, namespace: isKind ? namespace : prefix });
+  const pod = requireNamed(objects.pods, { kindName: 'pod', name, namespace: isKind ? namespace : prefix });
   const { phase = 'Pending' } = pod.status ?? {};
   return {
     name: `${pod.metadata.namespace}/${name}`,
@@ -104,13 +104,13 @@ function targetsOf(ingress: Ingress): Target[] {
   }));
 }
 
-export function findNamed<T extends KubeObject>(
+export function requireNamed<T extends KubeObject>(
   objects: readonly T[],
   { kindName, name, namespace }: { readonly kindName: string; readonly name: string; readonly namespace: string },
 ): T {
   const found = objects.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
   if (found !== undefined) return found;
-  const elsewhere = objects.filter(({ metadata }) => metadata.name === name);
-  const hint = elsewhere.length > 0 ? `; there is one in ${elsewhere[0]?.metadata.namespace}` : '';
+  const inOtherNamespaces = objects.filter(({ metadata }) => metadata.name === name);
+  const hint = inOtherNamespaces.length > 0 ? `; there is one in ${inOtherNamespaces[0]?.metadata.namespace}` : '';
   throw new UsageError(`there is no ${kindName} "${name}" in namespace ${namespace}${hint}`);
 }

@@ -64,10 +64,10 @@ const noDestinations = (problem: string): Destinations => ({ destinations: [], p
 
 export function podDestination(pod: Pod, { port = '', protocol }: Target): Destinations {
   const { namespace, name } = pod.metadata;
-  const declared = (pod.spec?.containers ?? []).flatMap(({ ports = [] }) => ports);
+  const containerPorts = (pod.spec?.containers ?? []).flatMap(({ ports = [] }) => ports);
   const portNumber = /^\d+$/.test(port)
     ? Number(port)
-    : declared.find(
+    : containerPorts.find(
         (declaredPort) => declaredPort.name === port && (declaredPort.protocol ?? 'TCP') === protocol,
       )?.containerPort;
   if (portNumber === undefined)

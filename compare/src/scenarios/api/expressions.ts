@@ -3,7 +3,7 @@
 import type { Scenario } from '../../contract.js';
 
 /** Functions of each CEL library, and common mistakes. */
-const expressions = `
+const libraryExpressions = `
   [1, 2].isSorted() && [1].sum() == [1].max() && [1].indexOf(1) == 0
   [2, 1].sort() == [1, 2].distinct().slice(0, 1) && lists.range(1) == [[0]].flatten()
   ['a'].sortBy(x, x.size()).first().hasValue()
@@ -27,7 +27,7 @@ const expressions = `
   self.a
   1`;
 
-const extensions = `
+const extensionExpressions = `
   math.greatest(1, 2) == 2
   cel.bind(a, 1, a == 1)
   'ab'.reverse() == 'ba'`;
@@ -54,9 +54,9 @@ const makeCelScenario = (name: string, steps: string): Scenario => ({
 });
 
 export const expressionScenarios: readonly Scenario[] = [
-  makeCelScenario('api-cel-libraries', expressions),
+  makeCelScenario('api-cel-libraries', libraryExpressions),
   {
-    ...makeCelScenario('api-cel-extensions', extensions),
+    ...makeCelScenario('api-cel-extensions', extensionExpressions),
     divergence: '`math`, `cel.bind` and `reverse` of strings in CEL',
   },
 ];

@@ -7,7 +7,7 @@ import { columnScenarios } from './columns.js';
 import { customScenarios } from './custom.js';
 import { customApplyScenarios } from './custom-apply.js';
 import { expressionScenarios } from './expressions.js';
-import { everyKind } from './kinds.js';
+import { everyKindScenario } from './kinds.js';
 import { readScenarios } from './reads.js';
 import { signatures } from './signatures.js';
 import { writeScenarios } from './writes.js';
@@ -24,5 +24,5 @@ export const apiScenarios: readonly Scenario[] = [
   ...writeScenarios,
   ...expressionScenarios,
   signatures,
-  everyKind,
+  everyKindScenario,
 ];

@@ -14,7 +14,7 @@ const selectTableCells = (response: ApiResult) => normalizeResponse(response).bo
  * Compares managedFields and table rows between Kubernetes and kubelab, for sample objects of every kind. The
  * scenario runs by itself, because some samples have fixed names and ports.
  */
-export const everyKind: Scenario = {
+export const everyKindScenario: Scenario = {
   name: 'api-every-kind',
   exclusive: true,
   run: async (session) => {
@@ -23,10 +23,10 @@ export const everyKind: Scenario = {
       const title = `${sample.kind} ${index}`;
       const path = objectPath(kind, session.namespace, object.metadata.name);
       const createRequest = { method: 'POST', path: objectPath(kind, session.namespace), body: object };
-      const dryRun = { ...createRequest, path: `${createRequest.path}?dryRun=All` };
-      await session.request({ ...dryRun, label: `create ${title}`, select: selectManagedFields });
+      const dryRunRequest = { ...createRequest, path: `${createRequest.path}?dryRun=All` };
+      await session.request({ ...dryRunRequest, label: `create ${title}`, select: selectManagedFields });
       await session.request({
-        ...dryRun,
+        ...dryRunRequest,
         label: `row ${title}`,
         headers: { accept: tableType },
         select: selectTableCells,

@@ -12,12 +12,12 @@ import { issueServingCert, createCa } from '../authority.js';
  * Sends the webhook's HTTP response. The second argument is a valid response body, which the reply can
  * corrupt.
  */
-type Reply = (out: ServerResponse, good: { readonly response: object }) => void;
+type Reply = (out: ServerResponse, validBody: { readonly response: object }) => void;
 
 const replyWith =
   (fields: object): Reply =>
-  (out, good) =>
-    send(out, { ...good, response: { ...good.response, ...fields } });
+  (out, validBody) =>
+    send(out, { ...validBody, response: { ...validBody.response, ...fields } });
 const replyWithPatch = (patch: unknown) =>
   replyWith({ patchType: 'JSONPatch', patch: btoa(JSON.stringify(patch)) });
 const replyAdding = (path: string, value: unknown) => replyWithPatch([{ op: 'add', path, value }]);
@@ -43,12 +43,12 @@ const httpReplies: Readonly<Record<string, Reply>> = {
   array: rawReply([]),
   'null-body': rawReply('null'),
   nothing: rawReply({}),
-  'as-text': (out, good) => send(out, good, 200, 'text/plain'),
-  untyped: (out, good) => send(out, good, 200, ''),
+  'as-text': (out, validBody) => send(out, validBody, 200, 'text/plain'),
+  untyped: (out, validBody) => send(out, validBody, 200, ''),
   'no-kind': (out, { response }) => send(out, { response }),
-  'no-version': (out, good) => send(out, { ...good, apiVersion: undefined }),
-  'other-kind': (out, good) => send(out, { ...good, kind: 'Other' }),
-  'text-response': (out, good) => send(out, { ...good, response: 'a' }),
+  'no-version': (out, validBody) => send(out, { ...validBody, apiVersion: undefined }),
+  'other-kind': (out, validBody) => send(out, { ...validBody, kind: 'Other' }),
+  'text-response': (out, validBody) => send(out, { ...validBody, response: 'a' }),
   'no-uid': replyWith({ uid: undefined }),
   hangup: (out) => out.destroy(),
   moved: (out) => out.writeHead(307, { location: '/good' }).end(),
@@ -57,7 +57,7 @@ const httpReplies: Readonly<Record<string, Reply>> = {
 
 const admissionReplies: Readonly<Record<string, Reply>> = {
   ...httpReplies,
-  beta: (out, good) => send(out, { ...good, apiVersion: 'admission.k8s.io/v1beta1' }),
+  beta: (out, validBody) => send(out, { ...validBody, apiVersion: 'admission.k8s.io/v1beta1' }),
   'text-allowed': replyWith({ allowed: 'true' }),
   'text-warnings': replyWith({ warnings: 'a' }),
   'number-warning': replyWith({ warnings: [1] }),
@@ -96,14 +96,14 @@ const admissionReplies: Readonly<Record<string, Reply>> = {
 
 const replyConverting =
   (fields: object, metadata: object = {}): Reply =>
-  (out, good) => {
-    const { convertedObjects } = good.response as { convertedObjects: { metadata: object }[] };
+  (out, validBody) => {
+    const { convertedObjects } = validBody.response as { convertedObjects: { metadata: object }[] };
     const changedObjects = convertedObjects.map((object) => ({
       ...object,
       metadata: { ...object.metadata, ...metadata },
       ...fields,
     }));
-    replyWith({ convertedObjects: changedObjects })(out, good);
+    replyWith({ convertedObjects: changedObjects })(out, validBody);
   };
 
 const conversionReplies: Readonly<Record<string, Reply>> = {
@@ -120,7 +120,7 @@ const conversionReplies: Readonly<Record<string, Reply>> = {
 };
 
 /** Chooses the reply by the object's name. */
-const handler =
+const createHandler =
   (replies: Readonly<Record<string, Reply>>): Handler =>
   (body, out, { url }) => {
     const { apiVersion, kind, request } = JSON.parse(body);
@@ -129,9 +129,9 @@ const handler =
     const response = objects
       ? { uid, result: { status: 'Success' }, convertedObjects }
       : { uid, allowed: true };
-    const good = { apiVersion, kind, response };
+    const validBody = { apiVersion, kind, response };
     const reply = url === '/good' ? undefined : replies[name ?? objects[0].metadata.name];
-    (reply ?? replyWith({}))(out, good);
+    (reply ?? replyWith({}))(out, validBody);
   };
 
 const withoutPorts = (response: ApiResult): unknown =>
@@ -139,7 +139,7 @@ const withoutPorts = (response: ApiResult): unknown =>
 
 async function startWebhook(replies: Readonly<Record<string, Reply>>) {
   const authority = await createCa('ca');
-  const { port } = await serve(await issueServingCert(authority, ['127.0.0.1']), handler(replies));
+  const { port } = await serve(await issueServingCert(authority, ['127.0.0.1']), createHandler(replies));
   return { url: `https://127.0.0.1:${port}`, caBundle: btoa(authority.certPem) };
 }
 
@@ -231,33 +231,33 @@ const connectionScenario: Scenario = {
     const authority = await createCa('ca');
     const caBundle = btoa(authority.certPem);
     const startServer = async (hosts: string[], nowMs?: number) =>
-      (await serve(await issueServingCert(authority, hosts, nowMs), handler({ late: () => undefined }))).port;
+      (await serve(await issueServingCert(authority, hosts, nowMs), createHandler({ late: () => undefined }))).port;
     const viaUrl = (port: number, overrides = {}) => ({
       clientConfig: { url: `https://127.0.0.1:${port}/a`, caBundle, ...overrides },
     });
     const viaService = (name: string, port: number) => ({
       clientConfig: { service: { namespace, name, port }, caBundle },
     });
-    const good = await startServer(['127.0.0.1', `alias.${namespace}.svc`]);
+    const validPort = await startServer(['127.0.0.1', `alias.${namespace}.svc`]);
     const closedServer = createServer();
     const hooks = {
-      'no-bundle': viaUrl(good, { caBundle: undefined }),
-      'empty-bundle': viaUrl(good, { caBundle: '' }),
-      'no-pem': viaUrl(good, { caBundle: 'Cg==' }),
-      'other-ca': viaUrl(good, { caBundle: btoa((await createCa('other')).certPem) }),
-      'renewed-ca': viaUrl(good, { caBundle: btoa((await createCa('ca')).certPem) }),
+      'no-bundle': viaUrl(validPort, { caBundle: undefined }),
+      'empty-bundle': viaUrl(validPort, { caBundle: '' }),
+      'no-pem': viaUrl(validPort, { caBundle: 'Cg==' }),
+      'other-ca': viaUrl(validPort, { caBundle: btoa((await createCa('other')).certPem) }),
+      'renewed-ca': viaUrl(validPort, { caBundle: btoa((await createCa('ca')).certPem) }),
       expired: viaUrl(await startServer(['127.0.0.1'], Date.UTC(2020, 0))),
       early: viaUrl(await startServer(['127.0.0.1'], Date.UTC(2049, 0))),
       'other-ip': viaUrl(await startServer(['127.0.0.2', '127.0.0.3'])),
       'no-ip': viaUrl(await startServer(['a'])),
       'no-ip-and-ca': viaUrl(await startServer(['a']), { caBundle: undefined }),
-      alias: viaService('alias', good),
+      alias: viaService('alias', validPort),
       'other-name': viaService('alias', await startServer(['a', 'b'])),
       'no-name': viaService('alias', await startServer([])),
       headless: viaService('headless', 443),
       'other-port': viaService('web', 443),
       http: viaUrl(await listen(createServer())),
-      late: { ...viaUrl(good), timeoutSeconds: 1 },
+      late: { ...viaUrl(validPort), timeoutSeconds: 1 },
       refused: viaUrl(await listen(closedServer)),
     };
     await runScript(

@@ -6,7 +6,7 @@ import type { CertificateSigningRequest } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { runScript } from '../api/script.js';
 import { createCa } from '../authority.js';
-import { grant, encodedCsr, csrsPath } from './parts.js';
+import { grantAllVerbs, encodedCsr, csrsPath } from './parts.js';
 
 const approvedCondition = "{type: Approved, status: 'True'}";
 const pemBlock = (type: string, content = 'YQ==') =>
@@ -47,7 +47,7 @@ export const certificateScenarios: readonly Scenario[] = [
       await runScript(
         session,
         `
-    ${grant('$NS', 'certificatesigningrequests/status, certificatesigningrequests/approval')}
+    ${grantAllVerbs('$NS', 'certificatesigningrequests/status, certificatesigningrequests/approval')}
     POST ${csrsPath} quiet {metadata: {name: $NS}, spec: {signerName: a.io/b, usages: [client auth], request: ${encodedCsr}}}
     MERGE ${csrsPath}/$NS/status?dryRun=All {status: {conditions: [${approvedCondition}]}}
     MERGE ${csrsPath}/$NS/approval impersonate-user:$NS {status: {conditions: [${approvedCondition}]}}

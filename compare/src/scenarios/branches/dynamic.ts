@@ -5,7 +5,7 @@ import type { Scenario } from '../../contract.js';
 import { bindingsPath, inNamespace, policies, secretCreationRule } from '../api/admission.js';
 import { scripted } from '../api/script.js';
 import { withWebhook } from '../usage/webhooks.js';
-import { grant, podYaml } from './parts.js';
+import { grantAllVerbs, podYaml } from './parts.js';
 
 const admissionApi = 'admissionregistration.k8s.io/v1';
 const selectorsFor = (name: string) => `${inNamespace}, objectSelector: {matchLabels: {case: ${name}}}`;
@@ -36,7 +36,7 @@ const policyCases = Object.entries<readonly [string, string]>({
   ],
 });
 
-const hook = (
+const webhookYaml = (
   name: string,
   fields: string,
 ) => `{name: ${name}.example.com, clientConfig: $CLIENT, sideEffects: None, ${fields},
@@ -58,7 +58,7 @@ export const dynamicScenarios: readonly Scenario[] = [
   scripted(
     'policy-parameter-rights',
     `
-    ${grant('$NS', 'validatingadmissionpolicies, validatingadmissionpolicybindings, services')}
+    ${grantAllVerbs('$NS', 'validatingadmissionpolicies, validatingadmissionpolicybindings, services')}
     POST ${policies} impersonate-user:$NS ${policy('a', withConfigMapParams)}
     POST ${bindingsPath} impersonate-user:$NS ${bindingYaml('a', param())}
     POST ${policies} quiet ${policy('a', withConfigMapParams)}
@@ -81,8 +81,8 @@ export const dynamicScenarios: readonly Scenario[] = [
       };
     },
     `
-    create {apiVersion: ${admissionApi}, kind: MutatingWebhookConfiguration, metadata: {name: $NS}, webhooks: [${hook('a', selectorsFor('a'))},
-      ${hook('b', selectorsFor('b'))}, ${hook('c', selectorsFor('a'))}]}
+    create {apiVersion: ${admissionApi}, kind: MutatingWebhookConfiguration, metadata: {name: $NS}, webhooks: [${webhookYaml('a', selectorsFor('a'))},
+      ${webhookYaml('b', selectorsFor('b'))}, ${webhookYaml('c', selectorsFor('a'))}]}
     settle
     settle
     POST v1/secrets {metadata: {name: a, labels: {case: a}, ${patchAnnotation('/metadata/labels/case', '"b"')}}}

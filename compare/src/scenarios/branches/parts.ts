@@ -21,7 +21,7 @@ export const podYaml = (spec = '', container = '', metadata = 'name: a') =>
 export const tryPod = (...parts: Parameters<typeof podYaml>) => `POST v1/pods?dryRun=All ${podYaml(...parts)}`;
 
 /** Returns steps that grant the user all verbs on the resources. */
-export const grant = (user: string, resources: string) =>
+export const grantAllVerbs = (user: string, resources: string) =>
   `POST ${rbac}/clusterroles quiet {metadata: {name: $NS}, rules: [{apiGroups: ['*'], verbs: ['*'], resources: [${resources}]}]}
     POST ${rbac}/clusterrolebindings quiet {metadata: {name: $NS}, roleRef: {kind: ClusterRole, name: $NS}, subjects:
       [{kind: User, name: '${user}'}]}

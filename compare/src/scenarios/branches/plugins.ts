@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { grant, mirrorAnnotation, podYaml, pvcSpec, encodedCsr, csrsPath, tryPod } from './parts.js';
+import { grantAllVerbs, mirrorAnnotation, podYaml, pvcSpec, encodedCsr, csrsPath, tryPod } from './parts.js';
 
 const priorityClasses = '/apis/scheduling.k8s.io/v1/priorityclasses';
 const ingressClasses = '/apis/networking.k8s.io/v1/ingressclasses';
@@ -17,7 +17,7 @@ const storageClass = (
 ) => `POST ${storageClasses} quiet {metadata: {name: $NS-${name}, annotations:
       {storageclass.kubernetes.io/is-default-class: 'true'}}, provisioner: a.io/b}`;
 const backend = 'defaultBackend: {service: {name: a, port: {number: 1}}}';
-const fromSecret = 'env: [{name: A, valueFrom: {secretKeyRef: {name: b, key: k}}}]';
+const envFromSecret = 'env: [{name: A, valueFrom: {secretKeyRef: {name: b, key: k}}}]';
 const security = 'pod-security.kubernetes.io';
 const betaClassAnnotation = 'annotations: {volume.beta.kubernetes.io/storage-class: $NS}';
 const asNode = 'impersonate-user:system:node:$NS impersonate-group:system:nodes';
@@ -63,12 +63,12 @@ export const pluginScenarios: readonly Scenario[] = [
     settle
     ${tryPod('serviceAccountName: a, volumes: [{name: v, secret: {secretName: b}}]')}
     ${tryPod('serviceAccountName: a, volumes: [{name: v, projected: {sources: [{secret: {name: b}}]}}]')}
-    ${tryPod('serviceAccountName: a', fromSecret)}
+    ${tryPod('serviceAccountName: a', envFromSecret)}
     ${tryPod('serviceAccountName: a', 'envFrom: [{secretRef: {name: b}}]')}
-    ${tryPod(`serviceAccountName: a, initContainers: [{name: i, image: i, ${fromSecret}}]`)}
+    ${tryPod(`serviceAccountName: a, initContainers: [{name: i, image: i, ${envFromSecret}}]`)}
     ${tryPod('serviceAccountName: a, imagePullSecrets: [{name: b}]')}
     POST v1/pods quiet ${podYaml('serviceAccount: a', '', 'name: b')}
-    MERGE v1/pods/b/ephemeralcontainers {spec: {ephemeralContainers: [{name: e, image: i, ${fromSecret}}]}}
+    MERGE v1/pods/b/ephemeralcontainers {spec: {ephemeralContainers: [{name: e, image: i, ${envFromSecret}}]}}
     ${tryPod('serviceAccountName: absent', '', '')}
     ${tryPod('nodeName: a, serviceAccountName: a', '', `name: a, ${mirrorAnnotation}`)}
     ${tryPod('nodeName: a, volumes: [{name: v, projected: {sources: [{serviceAccountToken: {path: a}}]}}]', '', `name: a, ${mirrorAnnotation}`)}
@@ -185,7 +185,7 @@ export const pluginScenarios: readonly Scenario[] = [
     scripted(
       'plugin-node-restriction',
       `
-    ${grant('system:node:$NS', "'*'")}
+    ${grantAllVerbs('system:node:$NS', "'*'")}
     POST /api/v1/nodes ${asNode} {metadata: {name: $NS, labels: {node-role.kubernetes.io/a: ''}}}
     POST /api/v1/nodes quiet ${asNode} {metadata: {name: $NS}}
     POST v1/pods quiet ${podYaml('', '', 'name: b')}

@@ -5,9 +5,9 @@ import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
 import { mirrorAnnotation, podYaml, rbac, tryPod } from './parts.js';
 
-const flow = '/apis/flowcontrol.apiserver.k8s.io/v1';
+const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
 const reviews = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
-const eviction = (options: string) =>
+const evictionYaml = (options: string) =>
   `{deleteOptions: {${options}}, apiVersion: policy/v1, kind: Eviction, metadata: {name: a}}`;
 const cpuResources = 'resources: {requests: {cpu: 1}, limits: {cpu: 2}}';
 const resize = (name: string, resources = 'limits: {cpu: 3}') =>
@@ -41,9 +41,9 @@ export const strategyScenarios: readonly Scenario[] = [
     ...scripted(
       'strategy-mandatory-flows',
       `
-    MERGE ${flow}/flowschemas/catch-all?dryRun=All quiet {spec: {matchingPrecedence: 9000}}
-    MERGE ${flow}/flowschemas/exempt?dryRun=All quiet {spec: {distinguisherMethod: {type: ByUser}}}
-    MERGE ${flow}/prioritylevelconfigurations/catch-all?dryRun=All quiet {spec: {limited: {nominalConcurrencyShares: 9}}}`,
+    MERGE ${flowControlPath}/flowschemas/catch-all?dryRun=All quiet {spec: {matchingPrecedence: 9000}}
+    MERGE ${flowControlPath}/flowschemas/exempt?dryRun=All quiet {spec: {distinguisherMethod: {type: ByUser}}}
+    MERGE ${flowControlPath}/prioritylevelconfigurations/catch-all?dryRun=All quiet {spec: {limited: {nominalConcurrencyShares: 9}}}`,
     ),
   },
   scripted(
@@ -125,12 +125,12 @@ export const strategyScenarios: readonly Scenario[] = [
     POST v1/pods/a/binding {metadata: {name: a}, target: {kind: Pod}}
     POST v1/pods/static/binding {metadata: {name: static}, target: {name: a}}
     DELETE v1/pods/static {dryRun: [All], gracePeriodSeconds: -5}
-    POST v1/pods/a/eviction?dryRun=All ${eviction('dryRun: [Some]')}
-    POST v1/pods/a/eviction?dryRun=All ${eviction('ignoreStoreReadErrorWithClusterBreakingPotential: true')}
+    POST v1/pods/a/eviction?dryRun=All ${evictionYaml('dryRun: [Some]')}
+    POST v1/pods/a/eviction?dryRun=All ${evictionYaml('ignoreStoreReadErrorWithClusterBreakingPotential: true')}
     POST v1/pods/a/eviction?dryRun=All {apiVersion: policy/v1, kind: Eviction}
     POST v1/pods/a/eviction?dryRun=All {apiVersion: policy/v1beta1, kind: Eviction, metadata: {name: a}}
-    POST v1/pods/a/eviction ${eviction('preconditions: {uid: a}')}
-    POST v1/pods/a/eviction ${eviction('dryRun: [Some]')}`,
+    POST v1/pods/a/eviction ${evictionYaml('preconditions: {uid: a}')}
+    POST v1/pods/a/eviction ${evictionYaml('dryRun: [Some]')}`,
   ),
   scripted(
     'strategy-services',
@@ -153,8 +153,8 @@ export const strategyScenarios: readonly Scenario[] = [
   scripted(
     'strategy-fixed-objects',
     `
-    MERGE ${flow}/flowschemas/exempt?dryRun=All quiet {metadata: {labels: {a: b}}}
-    MERGE ${flow}/prioritylevelconfigurations/exempt?dryRun=All quiet {spec: {exempt: {nominalConcurrencyShares: 9}}}
+    MERGE ${flowControlPath}/flowschemas/exempt?dryRun=All quiet {metadata: {labels: {a: b}}}
+    MERGE ${flowControlPath}/prioritylevelconfigurations/exempt?dryRun=All quiet {spec: {exempt: {nominalConcurrencyShares: 9}}}
     MERGE /apis/networking.k8s.io/v1/servicecidrs/kubernetes?dryRun=All quiet {spec: {cidrs: [10.97.0.0/16]}}
     MERGE /api/v1/namespaces/$NS?dryRun=All {metadata: {labels: {kubernetes.io/metadata.name: a}}}
     MERGE /api/v1/namespaces/$NS/status {status: {phase: Terminating}}

@@ -18,7 +18,7 @@ const pickWeighted = (random: Random, usual: string, rare: string) =>
   pick(random, random.int(10) === 0 ? rare : usual);
 const repeat = (length: number, make: () => string) => Array.from({ length }, make);
 
-function decimal(random: Random): string {
+function pickDecimal(random: Random): string {
   const whole = pickWeighted(
     random,
     `0|1|5|1000|1024|${random.int(5_000)}`,
@@ -38,12 +38,12 @@ function quantity(random: Random): string {
     '|n|u|m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi|Ei|e3|E2|e-2|e+10|e-12',
     'K|ki|mi|MB| Gi|e|e1.5|Gi1|-1|e003|i|%',
   );
-  return sign(random) + decimal(random) + suffix;
+  return sign(random) + pickDecimal(random) + suffix;
 }
 
-function duration(random: Random): string {
+function pickDuration(random: Random): string {
   const pickPart = () =>
-    decimal(random) + pickWeighted(random, 'ns|us|µs|μs|ms|s|m|h', '|d|S| s|min|s |é|"|constructor');
+    pickDecimal(random) + pickWeighted(random, 'ns|us|µs|μs|ms|s|m|h', '|d|S| s|min|s |é|"|constructor');
   return sign(random) + repeat(1 + random.int(2), pickPart).join('');
 }
 
@@ -90,7 +90,7 @@ function capacityRequest(text: string, namespace: string): Request {
 
 const messageOf = ({ code, body }: ApiResult) => (code >= 400 && isObject(body) ? body.message : code);
 
-function generated(name: string, generate: (random: Random) => string, requestOf: typeof cronJobRequest): Scenario {
+function generateScenario(name: string, generate: (random: Random) => string, requestOf: typeof cronJobRequest): Scenario {
   const { random } = createSimulation({ seed: 1 });
   const texts = [...new Set(repeat(inputCount, () => generate(random)))];
   return {
@@ -109,7 +109,7 @@ function generated(name: string, generate: (random: Random) => string, requestOf
 }
 
 export const valueScenarios: readonly Scenario[] = [
-  generated('generated-quantities', quantity, capacityRequest),
-  generated('generated-durations', (random) => `@every ${duration(random)}`, cronJobRequest),
-  generated('generated-schedules', schedule, cronJobRequest),
+  generateScenario('generated-quantities', quantity, capacityRequest),
+  generateScenario('generated-durations', (random) => `@every ${pickDuration(random)}`, cronJobRequest),
+  generateScenario('generated-schedules', schedule, cronJobRequest),
 ];

@@ -225,14 +225,14 @@ export const namespaceScenarios: readonly Scenario[] = [
         manifest('resource.k8s.io/v1', 'ResourceClaim', name, {
           spec: { devices: { requests: [{ name, ...request }] } },
         });
-      const gpus = (count: number) => ({ deviceClassName: 'gpu', count });
-      await prepare(session, claim('exact', { exactly: gpus(2) }));
+      const gpuRequest = (count: number) => ({ deviceClassName: 'gpu', count });
+      await prepare(session, claim('exact', { exactly: gpuRequest(2) }));
       await prepare(session, quota('devices', { 'gpu.deviceclass.resource.k8s.io/devices': 6 }));
       await session.create(
         claim('either', {
           firstAvailable: [
-            { name: 'a', ...gpus(1) },
-            { name: 'b', ...gpus(3) },
+            { name: 'a', ...gpuRequest(1) },
+            { name: 'b', ...gpuRequest(3) },
           ],
         }),
         claim('all', { exactly: { deviceClassName: 'gpu', allocationMode: 'All' } }),

@@ -4,7 +4,7 @@
 import type { Scenario } from '../../contract.js';
 import { anySchema, crdsPath, crdPrefix, things } from '../api/custom.js';
 import { scripted } from '../api/script.js';
-import { freeFormSchema, crdPath, define, joinSteps, thing, version } from './parts.js';
+import { freeFormSchema, crdPath, createCrd, joinSteps, thing, version } from './parts.js';
 
 const stepPerLine = (text: string, makeStep: (line: string) => string) =>
   joinSteps(text.trim().split(/\n */).map(makeStep));
@@ -13,7 +13,7 @@ const v1 = 'name: v1, served: true, storage: true';
 const mapList = 'type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys';
 const setList = 'type: array, x-kubernetes-list-type: set, items';
 const rules = 'x-kubernetes-validations';
-const embedded = `${freeFormSchema}, x-kubernetes-embedded-resource: true`;
+const embeddedResource = `${freeFormSchema}, x-kubernetes-embedded-resource: true`;
 
 /** One test case per line, in inline YAML, as in the lists below. Most cases are invalid on purpose. */
 const fieldSchemas = `
@@ -36,7 +36,7 @@ const fieldSchemas = `
   type: object, properties: {a: {}}, additionalProperties: false
   x-kubernetes-preserve-unknown-fields: false
   type: string, x-kubernetes-map-type: a, x-kubernetes-list-type: b, x-kubernetes-list-map-keys: [a]
-  x-kubernetes-int-or-string: true, ${embedded}
+  x-kubernetes-int-or-string: true, ${embeddedResource}
   anyOf: [{type: integer}, {type: string}]
   type: string, oneOf: [{type: string, default: a, description: a, nullable: true}]
   ${mapList}: []
@@ -54,8 +54,8 @@ const fieldSchemas = `
   type: object, default: {a: 1}
   type: object, default: {}, required: [a], properties: {a: {type: string, default: a}}
   type: object, additionalProperties: {type: integer, default: a}
-  ${embedded}, default: {kind: A}
-  ${embedded}, properties: {metadata: {${embedded}}}
+  ${embeddedResource}, default: {kind: A}
+  ${embeddedResource}, properties: {metadata: {${embeddedResource}}}
   type: integer, default: 1, ${rules}: [{rule: self > 1}]
   type: integer, ${rules}: [{rule: ' '}, {rule: 'true', message: ' '}, {rule: 'true', message: "a\\nb"}]
   type: integer, ${rules}: [{rule: "1 ==\\n1", messageExpression: ' ', reason: A, fieldPath: .a}]
@@ -98,7 +98,7 @@ const specs = `
   versions: [{${v1}, ${anySchema}}], conversion: {strategy: Webhook, webhook: {clientConfig: {}, conversionReviewVersions: [a, a]}}`;
 
 /** Borderline valid and invalid values for each string format, separated by `|`. */
-const formats = {
+const valuesByFormat = {
   'date-time':
     '2020-02-30T00:00:00Z|2020-01-01t23:59:59,5z|2020-01-01T24:00:00Z|2020-01-01T00:00:00+99:00|2020-01-01',
   date: '2020-02-29|2021-02-29|2020-1-1|0000-01-01|2020-13-01',
@@ -119,8 +119,8 @@ const formats = {
   'k8s-short-name': 'a|A',
   'k8s-long-name': 'a.b|A',
 };
-const formatFields = Object.keys(formats).map((name) => `${name}: {type: string, format: ${name}}`);
-const formatValues = Object.entries(formats).flatMap(([name, texts]) =>
+const formatFields = Object.keys(valuesByFormat).map((name) => `${name}: {type: string, format: ${name}}`);
+const formatValues = Object.entries(valuesByFormat).flatMap(([name, texts]) =>
   `|${texts}`.split('|').map((text) => `${name}: '${text}'`),
 );
 
@@ -159,7 +159,7 @@ export const crdScenarios: readonly Scenario[] = [
     POST ${crdsPath} {metadata: {name: a}, spec: {group: a, scope: a, names: {plural: A, kind: a_, shortNames: ['']}}}
     POST ${crdsPath} quiet {metadata: {name: as.$NS.k8s.io, annotations: {api-approved.kubernetes.io: unapproved}},
       spec: {group: $NS.k8s.io, scope: Cluster, names: {plural: as, kind: A}, versions: [{${v1}, ${anySchema}}]}}
-    ${define(version('v1', ''))}
+    ${createCrd(version('v1', ''))}
     kubectl get crd as.$NS.k8s.io -o jsonpath={.status.conditions[?(@.status=="False")].message}
     MERGE ${crdPath} {spec: {group: a.io, scope: Cluster, names: {plural: as, kind: A}}}
     MERGE ${crdPath}?dryRun=All {spec: {conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1],
@@ -170,7 +170,7 @@ export const crdScenarios: readonly Scenario[] = [
   scripted(
     'definitions-names',
     `
-    ${define(version('v1', ''))}
+    ${createCrd(version('v1', ''))}
     MERGE ${crdPath} quiet {spec: {names: {shortNames: [own]}}}
     POST ${crdsPath} quiet {metadata: {name: others.$NS.io}, spec: {group: $NS.io, scope: Cluster,
       names: {plural: others, kind: Other, shortNames: [aa, bb]}, versions: [{${v1}, ${anySchema}}]}}
@@ -188,11 +188,11 @@ export const crdScenarios: readonly Scenario[] = [
   scripted(
     'definitions-values',
     `
-    ${define(
+    ${createCrd(
       version(
         'v1',
         `${formatFields}, size: {type: integer}, big: {type: number, minimum: 0.00002, maximum: 1000000},
-        inner: {${embedded}}, open: {type: object, additionalProperties: true},
+        inner: {${embeddedResource}}, open: {type: object, additionalProperties: true},
         keyed: {${mapList}: [b, a], items: {type: object, required: [a, b], properties: {a: {type: integer}, b: {type: integer}}}},
         few: {type: object, maxProperties: 1, required: [c], additionalProperties: {type: integer},
         ${rules}: [{rule: 'false', fieldPath: "['a.b']"}]}`,

@@ -18,7 +18,7 @@ export const specPointer = (versionIndex: number) =>
   `/spec/versions/${versionIndex}/schema/openAPIV3Schema/properties/spec`;
 
 /** Steps that create the Thing CRD, for a script that is indented by four spaces. */
-export const define = (versions: string, extraFields = '') =>
+export const createCrd = (versions: string, extraFields = '') =>
   `POST ${crdsPath} quiet {${crdPrefix}, versions: [${versions}], ${extraFields}}}
     condition customresourcedefinitions/things.$NS.io Established
     settle`;

@@ -5,7 +5,7 @@ import { withWebhook } from '../usage/webhooks.js';
 import {
   freeFormSchema,
   crdPath,
-  define,
+  createCrd,
   deleteCrd,
   patchCrd,
   renameAddress,
@@ -29,7 +29,7 @@ export const storedScenarios: readonly Scenario[] = [
     'stored-migration',
     renameAddress,
     `
-    ${define(`${version('v2', `host: ${stringType}`)}, ${version('v1', `address: ${stringType}`)}`, webhookConversion)}
+    ${createCrd(`${version('v2', `host: ${stringType}`)}, ${version('v1', `address: ${stringType}`)}`, webhookConversion)}
     POST ${things} {${thing('a')}, spec: {address: a}}
     POST ${things} {${thing('b')}, spec: {address: b}}
     APPLY ${things}/c?fieldManager=a {${thing('c')}, spec: {address: c}}
@@ -49,7 +49,7 @@ export const storedScenarios: readonly Scenario[] = [
   scripted(
     'stored-forms',
     `
-    ${define(`${version('v2', `a: ${stringType}, b: ${stringType}, c: {type: string, default: two}`)}, ${version('v1', `a: ${stringType}, c: ${stringType}`)}`)}
+    ${createCrd(`${version('v2', `a: ${stringType}, b: ${stringType}, c: {type: string, default: two}`)}, ${version('v1', `a: ${stringType}, c: ${stringType}`)}`)}
     POST ${things} {${thing('a')}, spec: {a: a}}
     GET $NS.io/v2/things/a
     POST $NS.io/v2/things?dryRun=All {${thing('b', 'v2')}, spec: {a: a, b: b}}
@@ -73,7 +73,7 @@ export const storedScenarios: readonly Scenario[] = [
   scripted(
     'stored-ratcheting',
     `
-    ${define(
+    ${createCrd(
       version(
         'v1',
         `tags: {type: array, maxItems: 9, items: {type: string, maxLength: 9}}, size: {type: integer}, free: {${freeFormSchema}},
@@ -115,7 +115,7 @@ export const storedScenarios: readonly Scenario[] = [
   scripted(
     'stored-owners',
     `
-    ${define(version('v1', `map: {type: object, additionalProperties: ${stringType}}, list: {type: array, items: ${stringType}}`, 'subresources: {status: {}}'))}
+    ${createCrd(version('v1', `map: {type: object, additionalProperties: ${stringType}}, list: {type: array, items: ${stringType}}`, 'subresources: {status: {}}'))}
     ${patchCrd('{op: add, path: /spec/versions/0/schema/openAPIV3Schema/properties/status/default, value: {phase: New}}')}
     APPLY ${things}/a?fieldManager=a {${thing('a')}, spec: {map: {a: a}, list: [a]}}
     MERGE ${things}/a {}

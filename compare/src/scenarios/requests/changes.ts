@@ -26,7 +26,7 @@ interface FieldNode {
 }
 
 /** Yields all nested fields, including the absent fields of present objects. */
-function* descendantFields({ path, type, value, key }: FieldNode): Generator<FieldNode> {
+function* walkFields({ path, type, value, key }: FieldNode): Generator<FieldNode> {
   if (type.is === 'scalar' || typeof value !== 'object' || value === null) return;
   const children =
     type.is === 'object' && isObject(value)
@@ -43,13 +43,13 @@ function* descendantFields({ path, type, value, key }: FieldNode): Generator<Fie
         );
   for (const child of children) {
     yield child;
-    yield* descendantFields(child);
+    yield* walkFields(child);
   }
 }
 
 function allFields({ kind, object }: Subject): FieldNode[] {
   return [
-    ...descendantFields({ path: [], type: { is: 'object', name: kind.schema }, value: object, key: '' }),
+    ...walkFields({ path: [], type: { is: 'object', name: kind.schema }, value: object, key: '' }),
   ];
 }
 
@@ -64,11 +64,11 @@ const laterFields =
   /\.(Container\.restartPolicy(Rules)?|hostnameOverride|tolerance|serviceAccountTokenInSecrets|\w+SetStrategy\.maxUnavailable)$/;
 
 function shouldChange(
-  { sample: { only, skip = [], fixed = [] } }: Subject,
+  { sample: { only, skip = [], fixedPaths = [] } }: Subject,
   { path, key }: FieldNode,
 ): boolean {
   const dottedPath = path.join('.');
-  if (laterFields.test(key) || fixed.includes(dottedPath) || skip.some((prefix) => dottedPath.startsWith(`${prefix}.`)))
+  if (laterFields.test(key) || fixedPaths.includes(dottedPath) || skip.some((prefix) => dottedPath.startsWith(`${prefix}.`)))
     return false;
   if (only !== undefined) return only.some((prefix) => `${dottedPath}.`.startsWith(`${prefix}.`));
   return (
@@ -84,16 +84,16 @@ function shouldChange(
  */
 export function generateChanges(subjects: readonly Subject[]): Change[][] {
   const present = subjects.flatMap(allFields).filter(({ value }) => value !== undefined);
-  const decoded = new Set<string>();
+  const seenKeys = new Set<string>();
   return subjects.map((subject) => {
     const addedKeys = new Set<string>();
     const changes = allFields(subject).flatMap((node) => {
       if (!shouldChange(subject, node) || (node.value === undefined && addedKeys.has(node.key))) return [];
       if (node.value === undefined) addedKeys.add(node.key);
-      const elsewhere = present.filter(({ key }) => key === node.key).map(({ value }) => value);
-      const isFirstOccurrence = !decoded.has(node.key);
-      decoded.add(node.key);
-      return generateFieldChanges(node, elsewhere, isFirstOccurrence);
+      const valuesElsewhere = present.filter(({ key }) => key === node.key).map(({ value }) => value);
+      const isFirstOccurrence = !seenKeys.has(node.key);
+      seenKeys.add(node.key);
+      return generateFieldChanges(node, valuesElsewhere, isFirstOccurrence);
     });
     const explicitChanges = Object.entries(subject.sample.extraValues ?? {}).flatMap(([path, values]) =>
       values.map((value): Change => ({ path: path.split('.'), value, sort: 'plausible' })),
@@ -104,18 +104,18 @@ export function generateChanges(subjects: readonly Subject[]): Change[][] {
 
 function generateFieldChanges(
   { path, type, value: currentValue }: FieldNode,
-  elsewhere: unknown[],
+  valuesElsewhere: unknown[],
   isFirstOccurrence: boolean,
 ): Change[] {
   const enumValues = [
-    ...new Set(elsewhere.filter((value) => typeof value === 'string' && /^[A-Z][a-zA-Z]+$/.test(value))),
+    ...new Set(valuesElsewhere.filter((value) => typeof value === 'string' && /^[A-Z][a-zA-Z]+$/.test(value))),
   ];
   const alternativeValue =
-    currentValue === undefined ? (elsewhere[0] ?? otherValue(type, currentValue)) : otherValue(type, currentValue);
+    currentValue === undefined ? (valuesElsewhere[0] ?? otherValue(type, currentValue)) : otherValue(type, currentValue);
   const plausible = [undefined, ...(enumValues.length > 1 ? enumValues.slice(0, 5) : [alternativeValue])];
   // An absent field gets odd values only if no other sample has that field.
   const odd =
-    currentValue !== undefined || (isFirstOccurrence && elsewhere.length === 0)
+    currentValue !== undefined || (isFirstOccurrence && valuesElsewhere.length === 0)
       ? edgeCaseValues(type, currentValue)
       : [];
   const allChanges = [

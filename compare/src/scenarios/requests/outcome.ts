@@ -23,7 +23,7 @@ export interface OutcomeContext {
 export function outcomeOf({ code, warnings, body }: ApiResult, context: OutcomeContext): unknown {
   const codeAndWarnings = { code, ...(warnings.length > 0 ? { warnings: warnings.map(maskRandom) } : {}) };
   if (code >= 300) return { ...codeAndWarnings, ...summarizeError(body, context) };
-  const fields = fieldsOf(body, context.sent);
+  const fields = flattenFields(body, context.sent);
   const changedFields = [...new Set([...fields.keys(), ...context.usual.keys()])]
     .filter((path) => context.recorded.test(path) && !deepEqual(fields.get(path), context.usual.get(path)))
     .sort()
@@ -32,7 +32,7 @@ export function outcomeOf({ code, warnings, body }: ApiResult, context: OutcomeC
 }
 
 /** Returns the scalars and the empty lists and maps of an object, by their paths. */
-export function fieldsOf(object: unknown, sent: string): Map<string, unknown> {
+export function flattenFields(object: unknown, sent: string): Map<string, unknown> {
   const fields = new Map<string, unknown>();
   const visit = (value: unknown, path: string) => {
     if (ignored.test(path)) return;

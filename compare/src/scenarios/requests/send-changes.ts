@@ -3,7 +3,7 @@ import { type Sample, type Subject, subjectOf } from '@kubelab/e2e/samples';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Request, Session } from '../../contract.js';
 import { type Change, generateChanges } from './changes.js';
-import { fieldsOf, outcomeOf } from './outcome.js';
+import { flattenFields, outcomeOf } from './outcome.js';
 
 /** A way to send a change as a dry run. */
 interface Verb {
@@ -92,7 +92,7 @@ async function send(session: Session, subject: Subject, changes: readonly Change
     label: title,
     select: (response) => outcomeOf(response, context),
   });
-  const usual = fieldsOf(baselineResponse.body, objectJson);
+  const usual = flattenFields(baselineResponse.body, objectJson);
   for (const change of changes.filter(verb.takes)) {
     const value = JSON.stringify(change.value) ?? 'missing';
     await session.request({

@@ -64,15 +64,15 @@ export const podChanges: Scenario = {
       { spec: { containers: [{ name: 'c', resources: resizes[0] }] } },
       { spec: { containers: [{ name: 'c', image: 'j' }] } },
     ]);
-    const debug = (fields: object) => ({
+    const ephemeralContainerPatch = (fields: object) => ({
       spec: { ephemeralContainers: [{ name: 'f', image: 'i', ...fields }] },
     });
-    await session.patch('pods/b/ephemeralcontainers', debug({ name: 'e' }));
+    await session.patch('pods/b/ephemeralcontainers', ephemeralContainerPatch({ name: 'e' }));
     await tryPatches(
       session,
       'pods/b/ephemeralcontainers',
       /ephemeral|generation/,
-      ephemeralContainerVariants.map(debug),
+      ephemeralContainerVariants.map(ephemeralContainerPatch),
     );
     const statusPatch = (state: object) => ({ status: { containerStatuses: [{ name: 'c', state }] } });
     for (const name of ['a', 'b']) {

@@ -160,8 +160,8 @@ export const deviceTaintScenario: Scenario = {
     // Kubernetes 1.34 does not copy tolerations to the allocation result, so the scenario does not test
     // NoExecute tolerations.
     const tolerations = [{ key: 'hot', operator: 'Exists', effect: 'NoSchedule' }];
-    const disruption = '.status.conditions[?(@.type=="DisruptionTarget")]';
-    const columns = `A:.metadata.name,B:.spec.nodeName,C:${disruption}.reason,D:${disruption}.message`;
+    const disruptionPath = '.status.conditions[?(@.type=="DisruptionTarget")]';
+    const columns = `A:.metadata.name,B:.spec.nodeName,C:${disruptionPath}.reason,D:${disruptionPath}.message`;
     await session.kubelet.addNode('a');
     await prepare(session, deviceClass, slice('a', 2), makeClaim('plain'));
     await taint('NoSchedule');

@@ -173,7 +173,7 @@ export const filterScenarios: readonly Scenario[] = [
         'a',
         withCapacity({ cpu: '2', memory: '2Gi', pods: '2', 'example.com/gpu': '1' }),
       );
-      const gpu = withContainer({ resources: { limits: { 'example.com/gpu': '1' } } });
+      const gpuSpec = withContainer({ resources: { limits: { 'example.com/gpu': '1' } } });
       const init = { name: 'init', image: 'web', resources: { requests: { cpu: '1500m' } } };
       await schedule(
         session,
@@ -184,8 +184,8 @@ export const filterScenarios: readonly Scenario[] = [
           initContainers: [{ ...init, restartPolicy: 'Always' }],
         }),
         makePod('init', { ...requesting({ cpu: '1' }), initContainers: [init] }),
-        makePod('gpu-1', gpu),
-        makePod('gpu-2', gpu),
+        makePod('gpu-1', gpuSpec),
+        makePod('gpu-2', gpuSpec),
         makePod('small'),
       );
       await session.snapshot('full');

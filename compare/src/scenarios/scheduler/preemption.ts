@@ -7,7 +7,7 @@ import { prepare, schedule, untilRunning } from '../cluster/steps.js';
 const priorityPod = (name: string, priorityClassName: string, cpu: number, nodeName?: string) =>
   makePod(appMetadata(name, name), { priorityClassName, nodeName, ...requesting({ cpu }) });
 
-/** Creates three PriorityClasses and nodes with 4 CPUs. Victims stay terminating until `finish` is called. */
+/** Creates three PriorityClasses and nodes with 4 CPUs. Victims stay terminating until `completePreemption` is called. */
 async function setUp(session: Session, ...nodeNames: string[]): Promise<void> {
   for (const [name, value] of Object.entries({ low: 1, middle: 10, high: 100 }))
     await session.create(manifest('scheduling.k8s.io/v1', 'PriorityClass', name, { value }));
@@ -15,7 +15,7 @@ async function setUp(session: Session, ...nodeNames: string[]): Promise<void> {
   await session.kubelet.holdTermination(true);
 }
 
-async function finish(session: Session, preemptor: string): Promise<void> {
+async function completePreemption(session: Session, preemptor: string): Promise<void> {
   await session.kubelet.holdTermination(false);
   await untilRunning(session, preemptor);
   await session.snapshot('placed', { random: ['Event:FailedScheduling'] });
@@ -40,7 +40,7 @@ export const preemptionScenarios: readonly Scenario[] = [
       await schedule(session, priorityPod('late', 'low', 1));
       await session.delete('pods/tiny', { gracePeriodSeconds: 0 });
       await session.snapshot('the place is kept');
-      await finish(session, 'urgent');
+      await completePreemption(session, 'urgent');
     },
   },
   {
@@ -64,7 +64,7 @@ export const preemptionScenarios: readonly Scenario[] = [
       );
       await schedule(session, priorityPod('urgent', 'high', 4));
       await session.snapshot('nominated');
-      await finish(session, 'urgent');
+      await completePreemption(session, 'urgent');
     },
   },
   {
@@ -94,7 +94,7 @@ export const preemptionScenarios: readonly Scenario[] = [
       await session.settle();
       await schedule(session, priorityPod('second', 'high', 4));
       await session.snapshot('the nomination has moved');
-      await finish(session, 'second');
+      await completePreemption(session, 'second');
     },
   },
 ];

@@ -16,7 +16,7 @@ import {
 import { createBoundPvcs, prepare, remove, schedule, untilRunning } from '../cluster/steps.js';
 
 const { driver, storageClass, makePvc, volume } = storageFactories('fast');
-const delayed = { volumeBindingMode: 'WaitForFirstConsumer' };
+const delayedBinding = { volumeBindingMode: 'WaitForFirstConsumer' };
 const selectedNode = 'volume.kubernetes.io/selected-node';
 const zoneAffinity = (zone: string) => ({
   nodeAffinity: { required: { nodeSelectorTerms: [withLabel(zoneLabel, zone)] } },
@@ -66,7 +66,7 @@ export const volumeScenarios: readonly Scenario[] = [
       await setUp(session);
       await prepare(
         session,
-        storageClass({ ...delayed, provisioner: 'kubernetes.io/no-provisioner' }),
+        storageClass({ ...delayedBinding, provisioner: 'kubernetes.io/no-provisioner' }),
         volume('small', zoneAffinity('a')),
         volume('large', { ...zoneAffinity('b'), capacity: { storage: '5Gi' } }),
       );
@@ -89,7 +89,7 @@ export const volumeScenarios: readonly Scenario[] = [
       await prepare(
         session,
         storageClass({
-          ...delayed,
+          ...delayedBinding,
           allowedTopologies: [{ matchLabelExpressions: [{ key: zoneLabel, values: ['b'] }] }],
         }),
       );
@@ -123,7 +123,7 @@ export const volumeScenarios: readonly Scenario[] = [
         });
       await prepare(
         session,
-        storageClass(delayed),
+        storageClass(delayedBinding),
         makeZoneCapacity('a', { capacity: '1Ti', maximumVolumeSize: '1Gi' }),
       );
       await prepare(session, makePvc('data', storageRequest('2Gi')));
@@ -160,10 +160,10 @@ export const volumeScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await setUp(session);
-      const exclusive = { accessModes: ['ReadWriteOncePod'] };
-      await prepare(session, volume('data', { ...exclusive, ...zoneAffinity('a') }));
-      await createBoundPvcs(session, makePvc('data', exclusive));
-      const disk = {
+      const singlePodAccess = { accessModes: ['ReadWriteOncePod'] };
+      await prepare(session, volume('data', { ...singlePodAccess, ...zoneAffinity('a') }));
+      await createBoundPvcs(session, makePvc('data', singlePodAccess));
+      const rbdDiskSpec = {
         nodeSelector: { [zoneLabel]: 'b' },
         volumes: [{ name: 'disk', rbd: { monitors: ['ceph'], image: 'disk' } }],
       };
@@ -171,8 +171,8 @@ export const volumeScenarios: readonly Scenario[] = [
         session,
         makePod('first', mounting('data')),
         makePod('second', mounting('data')),
-        makePod('disk-1', disk),
-        makePod('disk-2', disk),
+        makePod('disk-1', rbdDiskSpec),
+        makePod('disk-2', rbdDiskSpec),
       );
       await session.snapshot('in use');
       await remove(session, 'pods/first');
@@ -223,7 +223,7 @@ export const storageScoreScenario: Scenario = {
       });
     await prepare(
       session,
-      storageClass(delayed),
+      storageClass(delayedBinding),
       storageCapacity('a', '2Gi'),
       storageCapacity('b', '50Gi'),
       makePvc('data'),

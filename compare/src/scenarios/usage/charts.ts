@@ -15,12 +15,12 @@ const scaffold = `{${header('apps/v1', 'Deployment', 'web', 'annotations: null, 
       volumes: [{name: a, emptyDir: null}, {name: b, configMap: {name: b}}]`,
       )}}}`;
 const serviceYaml = (spec: string) => `{${header('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
-const emptyService = serviceYaml("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
+const chartService = serviceYaml("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
 const scaledToZero = (spec: string) => `{${webHeader}, spec: {replicas: 0, ${selector}, ${spec}}}`;
-const database = (storage: string) => `{${header('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
+const databaseYaml = (storage: string) => `{${header('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
       ${selector}, ${podTemplate()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
       accessModes: [ReadWriteOnce], resources: {requests: {storage: ${storage}}}}}]}}`;
-const hook = `${header('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: pre-upgrade}')}`;
+const hookJobHeader = `${header('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: pre-upgrade}')}`;
 const release = (version: number, status: string) => `{type: helm.sh/release.v1, data: {release: SDRzSQ==},
       metadata: {name: sh.helm.release.v1.web.v${version}, labels: {owner: helm, status: ${status}}}}`;
 const applyWebAs = 'APPLY apps/v1/deployments/web?fieldManager';
@@ -35,21 +35,21 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-client-side',
     `
-    kubectl apply -f - < ${listYaml(scaffold, emptyService)}
+    kubectl apply -f - < ${listYaml(scaffold, chartService)}
     ready
-    kubectl apply -f - < ${listYaml(scaffold, emptyService)}
+    kubectl apply -f - < ${listYaml(scaffold, chartService)}
     snapshot upgraded
-    kubectl apply --server-side -f - < ${listYaml(scaffold, emptyService)}
+    kubectl apply --server-side -f - < ${listYaml(scaffold, chartService)}
     snapshot migrated`,
   ),
   scripted(
     'chart-server-side',
     `
     ${applyWebAs}=helm ${scaffold}
-    APPLY v1/services/web?fieldManager=helm ${emptyService}
+    APPLY v1/services/web?fieldManager=helm ${chartService}
     ready
     ${applyWebAs}=helm ${scaffold}
-    APPLY v1/services/web?fieldManager=helm ${emptyService}
+    APPLY v1/services/web?fieldManager=helm ${chartService}
     ${applyWebAs}=flux&dryRun=All&force=true ${scaffold}
     snapshot upgraded`,
   ),
@@ -58,12 +58,12 @@ export const chartScenarios: readonly Scenario[] = [
     `
     POST v1/secrets?fieldManager=helm ${release(1, 'pending-install')}
     DELETE batch/v1/jobs/migrate {propagationPolicy: Background}
-    POST batch/v1/jobs?fieldManager=helm {${hook}, spec: {${podTemplate('', 'restartPolicy: Never')}}}
+    POST batch/v1/jobs?fieldManager=helm {${hookJobHeader}, spec: {${podTemplate('', 'restartPolicy: Never')}}}
     exit 0
     condition jobs/migrate Complete
     kubectl describe job migrate
     STRATEGIC batch/v1/jobs/migrate {spec: {${podTemplate('args: [again]')}}}
-    kubectl replace -f - < {${hook}, spec: {${podTemplate('', 'restartPolicy: Never')}}}
+    kubectl replace -f - < {${hookJobHeader}, spec: {${podTemplate('', 'restartPolicy: Never')}}}
     DELETE batch/v1/jobs/migrate {propagationPolicy: Background}
     PUT v1/secrets/sh.helm.release.v1.web.v1?fieldManager=helm ${release(1, 'deployed')}
     POST v1/secrets?fieldManager=helm ${release(2, 'failed')}
@@ -110,13 +110,13 @@ export const chartScenarios: readonly Scenario[] = [
       accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
     phase persistentvolumeclaims/data-db-0 Bound
     create ${serviceYaml('clusterIP: None, publishNotReadyAddresses: true, ports: [{port: 5432}]')}
-    APPLY apps/v1/statefulsets/db?fieldManager=helm ${database('1Gi')}
+    APPLY apps/v1/statefulsets/db?fieldManager=helm ${databaseYaml('1Gi')}
     ready
-    APPLY apps/v1/statefulsets/db?fieldManager=helm ${database('1024Mi')}
-    APPLY apps/v1/statefulsets/db?fieldManager=helm ${database('2Gi')}
+    APPLY apps/v1/statefulsets/db?fieldManager=helm ${databaseYaml('1024Mi')}
+    APPLY apps/v1/statefulsets/db?fieldManager=helm ${databaseYaml('2Gi')}
     MERGE v1/persistentvolumeclaims/data-db-0 {spec: {resources: {requests: {storage: 2Gi}}}}
     kubectl delete statefulset db --cascade=orphan
-    APPLY apps/v1/statefulsets/db?fieldManager=helm ${database('2Gi')}
+    APPLY apps/v1/statefulsets/db?fieldManager=helm ${databaseYaml('2Gi')}
     snapshot replaced
     kubectl rollout status statefulset/db
     kubectl describe statefulset,pvc`,

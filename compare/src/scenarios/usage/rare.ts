@@ -16,7 +16,7 @@ const variable = "variables: [{name: a, expression: '1'}]";
 const partial = 'accept:application/json;g=meta.k8s.io;v=v1;as=PartialObjectMetadata';
 const reviews = 'authorization.k8s.io/v1/localsubjectaccessreviews';
 const reviewSpec = 'spec: {user: ada, resourceAttributes: {namespace: $NS}}';
-const event = `{${header('events.k8s.io/v1', 'Event', 'a')}, eventTime: '2099-01-01T00:00:00.000000Z', note: a,
+const eventYaml = `{${header('events.k8s.io/v1', 'Event', 'a')}, eventTime: '2099-01-01T00:00:00.000000Z', note: a,
       reportingController: a.io/b, reportingInstance: a, action: A, reason: A, type: Normal,
       regarding: {kind: Pod, name: a, namespace: $NS}}`;
 
@@ -74,9 +74,9 @@ export const rareScenarios: readonly Scenario[] = [
     GET apps/v1/deployments ${partial}
     GET v1/serviceaccounts/default ${partial}List
     DELETE ${crdsPath}/things.$NS.io quiet
-    APPLY events.k8s.io/v1/events/a?fieldManager=a ${event}
+    APPLY events.k8s.io/v1/events/a?fieldManager=a ${eventYaml}
     MERGE v1/events/a {count: 2}
-    APPLY events.k8s.io/v1/events/a?fieldManager=a ${event}
+    APPLY events.k8s.io/v1/events/a?fieldManager=a ${eventYaml}
     APPLY v1/events/a?fieldManager=b {${header('v1', 'Event', 'a')}, message: b}
     POST batch/v1/jobs quiet {metadata: {name: a}, spec: {managedBy: a.io/b,
       template: {spec: {restartPolicy: Never, ${idleSpec}}}}}

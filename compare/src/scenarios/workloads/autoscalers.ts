@@ -9,7 +9,7 @@ import { untilCondition, untilCount, reach } from './steps.js';
 
 const webHpa = 'horizontalpodautoscalers/web';
 const averageTarget = { type: 'AverageValue', averageValue: '1' };
-const external = {
+const externalMetric = {
   type: 'External',
   external: { metric: { name: 'queue', selector: { matchLabels: labels } }, target: averageTarget },
 };
@@ -115,7 +115,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
       const metrics = [
         { type: 'Pods', pods: { metric: { name: 'requests' }, target: averageTarget } },
         { type: 'Object', object: { metric: { name: 'hits' }, describedObject, target: averageTarget } },
-        external,
+        externalMetric,
       ];
       await session.create(replicaSet(), makeAutoscaler({ metrics }));
       await untilCondition(session, webHpa, 'ScalingActive');
@@ -130,9 +130,9 @@ export const autoscalerScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(replicaSet());
       await reach(session, 'replicasets/web', { readyReplicas: 1 });
-      await session.create(makeAutoscaler({ metrics: [external] }, { name: 'first' }));
+      await session.create(makeAutoscaler({ metrics: [externalMetric] }, { name: 'first' }));
       await untilCondition(session, 'horizontalpodautoscalers/first', 'ScalingActive');
-      await session.create(makeAutoscaler({ metrics: [external] }));
+      await session.create(makeAutoscaler({ metrics: [externalMetric] }));
       await untilCondition(session, webHpa, 'AmbiguousSelector');
       // Records only the reasons, because the message lists both autoscalers in random order.
       await session.kubectl('get hpa web -o jsonpath={.status.conditions[*].reason}');
@@ -177,7 +177,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
           ['pods', 1, [{ type: 'Pods', pods: { metric: { name: 'requests' }, target: averageTarget } }]],
           ['object', 1, [serviceMetric({ type: 'Value', value: '4' })]],
           ['object-average', 3, [serviceMetric(averageTarget)]],
-          ['external', 1, [external]],
+          ['external', 1, [externalMetric]],
         ]),
       );
     },

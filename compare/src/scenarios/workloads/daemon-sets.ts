@@ -2,13 +2,13 @@
 // The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { daemonSet, labels, template } from './manifests.js';
+import { makeDaemonSet, labels, template } from './manifests.js';
 import { untilCount, exitPod, makeReady, reach, setImage, setSpec } from './steps.js';
 
 const webDaemonSet = 'daemonsets/web';
 
 async function startDaemonSet(session: Session, spec: object = {}, nodeCount = 1): Promise<void> {
-  await session.create(daemonSet(spec));
+  await session.create(makeDaemonSet(spec));
   await reach(session, webDaemonSet, { numberAvailable: nodeCount });
 }
 
@@ -39,7 +39,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
     name: 'daemonset-update',
     covers: ['daemonset'],
     run: async (session) => {
-      await session.kubectl('apply -f -', JSON.stringify(daemonSet({ revisionHistoryLimit: 1 })));
+      await session.kubectl('apply -f -', JSON.stringify(makeDaemonSet({ revisionHistoryLimit: 1 })));
       await reach(session, webDaemonSet, { numberAvailable: 1 });
       await session.kubelet.holdTermination(true);
       await setImage(session, webDaemonSet, 'web:2');

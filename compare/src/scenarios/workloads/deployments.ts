@@ -2,7 +2,7 @@
 // The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { deployment, labels, replicaSet, serviceAccount, template } from './manifests.js';
+import { makeDeployment, labels, replicaSet, serviceAccount, template } from './manifests.js';
 import { untilCondition, untilCount, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
 
 const webDeployment = 'deployments/web';
@@ -11,7 +11,7 @@ const rolling = (maxSurge: number | string, maxUnavailable: number | string) => 
 });
 
 async function startDeployment(session: Session, replicas: number, spec: object = {}): Promise<void> {
-  await session.create(deployment({ replicas, template: template('unready:1'), ...spec }));
+  await session.create(makeDeployment({ replicas, template: template('unready:1'), ...spec }));
   await makeReady(session, replicas);
   await reach(session, webDeployment, { availableReplicas: replicas });
 }
@@ -21,7 +21,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-create',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await session.create(deployment({ replicas: 2, template: template('unready') }));
+      await session.create(makeDeployment({ replicas: 2, template: template('unready') }));
       await reach(session, webDeployment, { replicas: 2 });
       await session.snapshot('unready');
       await makeReady(session, 2);
@@ -135,7 +135,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-born-paused',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await session.create(deployment({ paused: true, template: template('unready') }));
+      await session.create(makeDeployment({ paused: true, template: template('unready') }));
       await session.snapshot('paused');
       await setSpec(session, webDeployment, { paused: false });
       await session.snapshot('resumed');
@@ -183,7 +183,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-deadline',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await session.create(deployment({ progressDeadlineSeconds: 3, template: template('unready') }));
+      await session.create(makeDeployment({ progressDeadlineSeconds: 3, template: template('unready') }));
       await untilCondition(session, webDeployment, 'ProgressDeadlineExceeded');
       await session.snapshot('late');
       await session.kubectl('rollout status deployment/web');
@@ -223,7 +223,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-no-account',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await session.create(deployment({ template: template('unready', { serviceAccountName: 'late' }) }));
+      await session.create(makeDeployment({ template: template('unready', { serviceAccountName: 'late' }) }));
       await untilCondition(session, webDeployment, 'ReplicaFailure');
       await session.snapshot('refused');
       await session.create(serviceAccount('late'));
@@ -237,7 +237,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(replicaSet({}, { name: 'manual', labels }));
       await reach(session, 'replicasets/manual', { availableReplicas: 1 });
-      await session.create(deployment());
+      await session.create(makeDeployment());
       await session.snapshot('adopted as the current set');
       await session.create(
         replicaSet({ replicas: 0, template: template('web:0') }, { name: 'older', labels }),
@@ -264,7 +264,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-long-name',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await session.create(deployment({ replicas: 0 }, { name: 'w'.repeat(250) }));
+      await session.create(makeDeployment({ replicas: 0 }, { name: 'w'.repeat(250) }));
       await untilCount(session, 'replicasets', 1);
       await session.settle();
       session.record('Events', (await session.list('events')).length);

@@ -2,12 +2,12 @@
 // are compared.
 
 import type { Scenario, Session } from '../../contract.js';
-import { makeConfigMap, deployment, template } from './manifests.js';
+import { makeConfigMap, makeDeployment, template } from './manifests.js';
 import { untilCount, makeReady, ownerReferenceTo } from './steps.js';
 
 const withFinalizer = { finalizers: ['example.com/keep'] };
 const blocksOwnerDeletion = { blockOwnerDeletion: true };
-const foreground = { propagationPolicy: 'Foreground' };
+const foregroundDeletion = { propagationPolicy: 'Foreground' };
 
 /** Returns metadata with an owner reference to each of the named ConfigMaps. */
 async function ownedBy(session: Session, ownerNames: readonly string[], overrides: object = {}): Promise<object> {
@@ -18,15 +18,15 @@ async function ownedBy(session: Session, ownerNames: readonly string[], override
   };
 }
 
-export const garbageScenarios: readonly Scenario[] = [
+export const garbageCollectionScenarios: readonly Scenario[] = [
   {
     name: 'garbage-foreground',
     covers: ['garbage-collector'],
     run: async (session) => {
-      await session.create(deployment({ template: template('unready') }));
+      await session.create(makeDeployment({ template: template('unready') }));
       await makeReady(session);
       await session.kubelet.holdTermination(true);
-      await session.delete('deployments/web', foreground);
+      await session.delete('deployments/web', foregroundDeletion);
       await session.snapshot('the owners wait');
       await session.kubelet.holdTermination(false);
       await untilCount(session, 'deployments', 0);
@@ -37,11 +37,11 @@ export const garbageScenarios: readonly Scenario[] = [
     name: 'garbage-orphan',
     covers: ['garbage-collector'],
     run: async (session) => {
-      await session.create(deployment({ template: template('unready') }));
+      await session.create(makeDeployment({ template: template('unready') }));
       await makeReady(session);
       await session.kubectl('delete deployment web --cascade=orphan');
       await session.snapshot('orphaned');
-      await session.create(deployment({ template: template('unready') }));
+      await session.create(makeDeployment({ template: template('unready') }));
       await session.snapshot('adopted');
       await session.kubectl('delete deployment web');
       await untilCount(session, 'pods', 0);
@@ -56,7 +56,7 @@ export const garbageScenarios: readonly Scenario[] = [
       await session.create(makeConfigMap('shared', await ownedBy(session, ['a', 'b', 'c'], blocksOwnerDeletion)));
       await session.settle();
       await session.delete('configmaps/a');
-      await session.delete('configmaps/b', foreground);
+      await session.delete('configmaps/b', foregroundDeletion);
       await session.snapshot('one owner is left');
       await session.delete('configmaps/c');
       await session.snapshot('gone');
@@ -72,7 +72,7 @@ export const garbageScenarios: readonly Scenario[] = [
       );
       await session.create(makeConfigMap('free', { ...withFinalizer, ...(await ownedBy(session, ['owner'])) }));
       await session.settle();
-      await session.delete('configmaps/owner', foreground);
+      await session.delete('configmaps/owner', foregroundDeletion);
       await session.snapshot('blocked');
       await session.patch('configmaps/blocks', { metadata: await ownedBy(session, ['owner']) });
       await session.snapshot('unblocked');
@@ -112,7 +112,7 @@ export const garbageScenarios: readonly Scenario[] = [
       await session.create(makeConfigMap('b', await ownedBy(session, ['a'], blocksOwnerDeletion)));
       await session.patch('configmaps/a', { metadata: await ownedBy(session, ['b'], blocksOwnerDeletion) });
       await session.snapshot('a circle stays');
-      await session.delete('configmaps/a', foreground);
+      await session.delete('configmaps/a', foregroundDeletion);
       await session.snapshot('and can be deleted');
     },
   },
@@ -145,7 +145,7 @@ export const garbageScenarios: readonly Scenario[] = [
       );
       await session.create(makeConfigMap('below', await ownedBy(session, ['marked'])));
       await session.settle();
-      await session.delete('configmaps/owner', foreground);
+      await session.delete('configmaps/owner', foregroundDeletion);
       await session.delete('configmaps/owner');
       await session.snapshot('a deletion without a policy changes nothing');
       for (const name of ['owner', 'marked'])

@@ -21,11 +21,11 @@ function manifest(apiVersion: string, kind: string, defaults: object) {
 }
 
 const replicated = { selector, template: template() };
-export const deployment = manifest('apps/v1', 'Deployment', replicated);
+export const makeDeployment = manifest('apps/v1', 'Deployment', replicated);
 export const replicaSet = manifest('apps/v1', 'ReplicaSet', replicated);
 export const replicationController = manifest('v1', 'ReplicationController', { template: template() });
 export const statefulSet = manifest('apps/v1', 'StatefulSet', { ...replicated, serviceName: 'web' });
-export const daemonSet = manifest('apps/v1', 'DaemonSet', replicated);
+export const makeDaemonSet = manifest('apps/v1', 'DaemonSet', replicated);
 export const job = manifest('batch/v1', 'Job', { template: jobTemplate() });
 export const makeBudget = manifest('policy/v1', 'PodDisruptionBudget', { selector });
 /** The schedule is yearly, so the CronJob creates a Job only when a scenario backdates its last run. */

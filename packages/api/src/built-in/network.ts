@@ -8,14 +8,14 @@ import { ipAddressValidator, serviceCidrValidator } from '../validate/network/ra
 import { ingressWarner, policyWarner } from '../warnings/network.js';
 import type { BuiltInKind } from './contract.js';
 
-const hostsShown = 3;
+const shownHostsMax = 3;
 
 function ingressHosts({ spec }: Ingress): string {
   const rules = spec?.rules ?? [];
-  const hosts = rules.flatMap(({ host }) => host || []).slice(0, hostsShown);
+  const hosts = rules.flatMap(({ host }) => host || []).slice(0, shownHostsMax);
   if (hosts.length === 0) return '*';
-  const isCut = rules.slice(0, -1).filter(({ host }) => host).length >= hostsShown;
-  const overflowText = isCut ? ` + ${rules.length - hostsShown} more...` : '';
+  const isCut = rules.slice(0, -1).filter(({ host }) => host).length >= shownHostsMax;
+  const overflowText = isCut ? ` + ${rules.length - shownHostsMax} more...` : '';
   return `${hosts.join(',')}${overflowText}`;
 }
 

@@ -43,7 +43,7 @@ export interface CheckedExpr {
   /** Names of the variables in the expression. */
   readonly variables: ReadonlySet<string>;
   /** Returns the type of a variable of the environment. */
-  readonly declared: (variable: string) => Type | undefined;
+  readonly variableType: (variable: string) => Type | undefined;
 }
 
 /** Type-checks a CEL expression, with the rules of cel-go's checker. Throws CompileError. */
@@ -59,7 +59,7 @@ export function check(source: string, expr: Expr, declarations: Declarations): C
     overloadsOf: (subexpr) => overloads.get(subexpr) ?? [],
     nameOf: (subexpr) => resolvedNames.get(subexpr),
     variables,
-    declared: (variable) => declarations.variables.get(variable),
+    variableType: (variable) => declarations.variables.get(variable),
   };
 }
 
@@ -127,7 +127,7 @@ class Checker {
       case 'struct':
         return this.#struct(expr);
       case 'fold':
-        return this.#fold(expr);
+        return this.#checkFold(expr);
       default:
         return expr satisfies never;
     }
@@ -163,11 +163,11 @@ class Checker {
     const operandType = this.mapping.resolve(this.typeOf(operand));
     const wasOptional = isOptional(operandType);
     const target = wasOptional ? (operandType.params[0] ?? types.dyn) : operandType;
-    const type = this.#fieldOf(at, target, field);
+    const type = this.#fieldTypeOf(at, target, field);
     return wasOptional || isOptionalSelection ? optionalOf(type) : type;
   }
 
-  #fieldOf(at: number, target: Type, field: string): Type {
+  #fieldTypeOf(at: number, target: Type, field: string): Type {
     switch (target.kind) {
       case 'map':
         return target.params[1] ?? types.dyn;
@@ -205,11 +205,11 @@ class Checker {
   }
 
   #overload(expr: Expr, name: string, argTypes: readonly Type[], isMember: boolean): Type {
-    const declared = this.#declarations.functions.get(name);
-    if (declared === undefined) return this.#undeclared(expr.at, name);
+    const candidates = this.#declarations.functions.get(name);
+    if (candidates === undefined) return this.#undeclared(expr.at, name);
     const matching: Overload[] = [];
     let result: Type | undefined;
-    for (const overload of declared) {
+    for (const overload of candidates) {
       if (overload.isMember !== isMember) continue;
       const names = new Map<string, Type>();
       const expected = overload.args.map((type) => instantiate(type, names, this.mapping));
@@ -243,7 +243,7 @@ class Checker {
       else if (this.mapping.tryAssign([joined], [type])) joined = mostGeneral(joined, type);
       else joined = mayMix ? types.dyn : this.#mismatch(subexpr.at, joined, type);
     }
-    return joined ?? this.mapping.fresh();
+    return joined ?? this.mapping.newTypeParameter();
   }
 
   #struct({ at, name, fields }: Expr & { readonly node: 'struct' }): Type {
@@ -262,11 +262,11 @@ class Checker {
     return type;
   }
 
-  #fold(fold: Fold): Type {
+  #checkFold(fold: Fold): Type {
     const range = this.mapping.resolve(this.typeOf(fold.range));
     const accumulator = this.typeOf(fold.init);
     this.#locals.push([fold.accumulator, accumulator]);
-    const [firstType, secondType] = this.#elements(fold.range.at, range, fold.variable2 !== undefined);
+    const [firstType, secondType] = this.#loopVariableTypes(fold.range.at, range, fold.variable2 !== undefined);
     this.#locals.push([fold.variable, firstType]);
     if (fold.variable2 !== undefined) this.#locals.push([fold.variable2, secondType]);
     this.#require(fold.condition, types.bool);
@@ -283,7 +283,7 @@ class Checker {
   }
 
   /** The types of the variables of a comprehension. */
-  #elements(at: number, range: Type, hasTwoVariables: boolean): readonly [Type, Type] {
+  #loopVariableTypes(at: number, range: Type, hasTwoVariables: boolean): readonly [Type, Type] {
     const [firstType = types.dyn, secondType = types.dyn] = range.params;
     switch (range.kind) {
       case 'list':

@@ -13,7 +13,7 @@ export interface Range {
 const costMax = 2 ** 64;
 const saturate = (value: number) => Math.min(value, costMax);
 
-export const exactly = (value: number): Range => ({ min: value, max: value });
+export const exactRange = (value: number): Range => ({ min: value, max: value });
 export const unknownSize: Range = { min: 0, max: costMax };
 export const sum = (...ranges: readonly Range[]): Range => ({
   min: saturate(ranges.reduce((total, { min }) => total + min, 0)),
@@ -59,7 +59,7 @@ const valueSizeAt = (args: readonly Value[], index: number) => sizeOf(args[index
 
 export const constantCost = (units: number): CostRule => ({
   actual: () => units,
-  estimate: () => ({ cost: exactly(units) }),
+  estimate: () => ({ cost: exactRange(units) }),
 });
 
 /**
@@ -82,7 +82,7 @@ export function readingCost(passCount = 1, keepsSize = false): CostRule {
  */
 export const parsingCost: CostRule = {
   actual: (args) => readCost(valueSizeAt(args, 0)),
-  estimate: () => ({ cost: exactly(1) }),
+  estimate: () => ({ cost: exactRange(1) }),
 };
 
 export const prefixCost: CostRule = {
@@ -108,14 +108,14 @@ export function patternCost(patternSize?: (args: readonly Value[]) => number): C
     actual: (args) =>
       matchCost(valueSizeAt(args, patternSize ? 1 : 0), patternSize?.(args) ?? valueSizeAt(args, 1)),
     estimate: (args) => {
-      const text = scaled(sum(sizeAt(args, patternSize ? 1 : 0), exactly(1)), perCharacter);
-      const pattern = patternSize === undefined ? sizeAt(args, 1) : exactly(60);
+      const text = scaled(sum(sizeAt(args, patternSize ? 1 : 0), exactRange(1)), perCharacter);
+      const pattern = patternSize === undefined ? sizeAt(args, 1) : exactRange(60);
       return { cost: product(text, scaled(pattern, perPattern)) };
     },
   };
 }
 
-export const findCost: CostRule = {
+export const regexFindCost: CostRule = {
   ...patternCost(),
   estimate: (args) => ({
     ...patternCost().estimate(args),
@@ -127,7 +127,7 @@ export const comparisonCost: CostRule = {
   actual: (args) => readCost(Math.min(valueSizeAt(args, 0), valueSizeAt(args, 1))),
   estimate: (args) => {
     // Addresses and quantities have no size that a schema could limit.
-    if (args.some(({ type }) => type.kind === 'opaque' && !isOptional(type))) return { cost: exactly(1) };
+    if (args.some(({ type }) => type.kind === 'opaque' && !isOptional(type))) return { cost: exactRange(1) };
     const max = Math.min(sizeAt(args, 0).max, sizeAt(args, 1).max);
     return { cost: scaled({ min: max > 0 ? 1 : 0, max }, perCharacter) };
   },
@@ -137,8 +137,8 @@ export const comparisonCost: CostRule = {
  * Concatenating lists costs extra beyond this length, because we copy them and cel-go does not. Otherwise a
  * cheap expression could fill the memory by doubling a list 30 times.
  */
-const freeLength = 1_000;
-const listCopyCost = (length: number) => 1 + readCost(Math.max(0, length - freeLength));
+const freeCopyLengthMax = 1_000;
+const listCopyCost = (length: number) => 1 + readCost(Math.max(0, length - freeCopyLengthMax));
 
 export const concatenationCost: CostRule = {
   actual: (args) => {
@@ -147,7 +147,7 @@ export const concatenationCost: CostRule = {
   },
   estimate: (args) => {
     const size = sum(sizeAt(args, 0), sizeAt(args, 1));
-    return { cost: args[0]?.type.kind === 'list' ? exactly(1) : scaled(size, perCharacter), size };
+    return { cost: args[0]?.type.kind === 'list' ? exactRange(1) : scaled(size, perCharacter), size };
   },
 };
 
@@ -175,8 +175,8 @@ export const listCost: CostRule = {
     if (list?.type.kind !== 'list') return { cost: scaled(sizeAt(args, 0), perCharacter) };
     const kind = list.type.params[0]?.kind;
     const isText = kind === 'string' || kind === 'bytes';
-    const each = isText ? sum(exactly(1), scaled(list.itemSize, perCharacter)) : exactly(1);
-    return { cost: product(list.size, each) };
+    const itemCost = isText ? sum(exactRange(1), scaled(list.itemSize, perCharacter)) : exactRange(1);
+    return { cost: product(list.size, itemCost) };
   },
 };
 
@@ -184,7 +184,7 @@ export const listCost: CostRule = {
 export const pairwiseCost = (factor: number): CostRule => ({
   actual: (args) => valueSizeAt(args, 0) * valueSizeAt(args, 1) * factor + 1,
   estimate: (args) => ({
-    cost: sum(scaled(product(sizeAt(args, 0), sizeAt(args, 1)), factor), exactly(1)),
+    cost: sum(scaled(product(sizeAt(args, 0), sizeAt(args, 1)), factor), exactRange(1)),
   }),
 });
 
@@ -237,13 +237,13 @@ export const replaceCost: CostRule = {
 };
 
 /** For conversions between strings and bytes. A character has up to four bytes. */
-export const encodingCost = (shrink: number, grow: number): CostRule => ({
+export const encodingCost = (shrink: number, growthFactor: number): CostRule => ({
   actual: (args) => readCost(valueSizeAt(args, 0)),
   estimate: (args) => {
     const size = sizeAt(args, 0);
     return {
       cost: scaled(size, perCharacter),
-      size: { min: Math.floor(size.min / shrink), max: saturate(size.max * grow) },
+      size: { min: Math.floor(size.min / shrink), max: saturate(size.max * growthFactor) },
     };
   },
 });

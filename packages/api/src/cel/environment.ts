@@ -3,7 +3,7 @@ import { compilePattern } from '../values/regex.js';
 import { type CheckedExpr, check } from './checker.js';
 import type { Range } from './cost.js';
 import { estimateCost } from './estimate.js';
-import { type Functions, functionsOf } from './functions.js';
+import { type Functions, indexOverloads } from './functions.js';
 import { plan, Evaluation, type Evaluator } from './interpreter.js';
 import { authorizerLibrary } from './library/authorizer.js';
 import { listLibrary } from './library/lists.js';
@@ -26,8 +26,8 @@ import { EvaluationError, parseDuration, parseTimestamp, resetVisits, type Value
 let allFunctions: Functions | undefined;
 
 /** The functions of Kubernetes' libraries. They are declared when the first expression is compiled. */
-function functions(): Functions {
-  allFunctions ??= functionsOf([
+function getFunctions(): Functions {
+  allFunctions ??= indexOverloads([
     standardLibrary,
     timeLibrary,
     optionalLibrary,
@@ -46,8 +46,8 @@ function functions(): Functions {
 
 let allFunctionsWithPatches: Functions | undefined;
 
-function functionsWithPatches(): Functions {
-  allFunctionsWithPatches ??= new Map([...functions(), ...functionsOf([patchLibrary])]);
+function getFunctionsWithPatches(): Functions {
+  allFunctionsWithPatches ??= new Map([...getFunctions(), ...indexOverloads([patchLibrary])]);
   return allFunctionsWithPatches;
 }
 
@@ -93,7 +93,7 @@ export class CelEnvironment {
     const { variables, hasPatches = false, allowsMixedTypes = false } = this.#options;
     const expr = parse(source);
     const checkedExpr = check(source, expr, {
-      functions: hasPatches ? functionsWithPatches() : functions(),
+      functions: hasPatches ? getFunctionsWithPatches() : getFunctions(),
       variables: new Map(Object.entries(variables)),
       structOf: hasPatches ? patchType : () => undefined,
       allowsMixedTypes,

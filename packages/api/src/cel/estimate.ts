@@ -1,5 +1,5 @@
 import type { CheckedExpr } from './checker.js';
-import { exactly, type Operand, product, type Range, sum, union, unknownSize } from './cost.js';
+import { exactRange, type Operand, product, type Range, sum, union, unknownSize } from './cost.js';
 import { accumulatorName } from './macros.js';
 import type { Call, Expr, Fold } from './syntax.js';
 import type { Type } from './types.js';
@@ -10,7 +10,7 @@ interface Estimate {
   readonly cost: Range;
   readonly size?: Range | undefined;
   /** Sizes of the keys (or indices) and values of a list or map. */
-  readonly entries?: Entries | undefined;
+  readonly entries?: EntrySizes | undefined;
   /** Set if the expression reads a field, or an element of a list or map. */
   readonly source?: Source | undefined;
 }
@@ -18,15 +18,15 @@ interface Estimate {
 /** The declared type of a field, whose schema may limit the size. */
 type Source = Type | 'undeclared';
 
-interface Entries {
+interface EntrySizes {
   readonly key: Range;
   readonly value: Range;
 }
 
 /** Costs of creating a list, a map and an object. */
-const creationCost = { list: exactly(10), map: exactly(30), struct: exactly(40) };
-const accessCost = exactly(1);
-const zero = exactly(0);
+const creationCost = { list: exactRange(10), map: exactRange(30), struct: exactRange(40) };
+const accessCost = exactRange(1);
+const zero = exactRange(0);
 
 /**
  * Estimates the cost of an expression with the rules of cel-go's checker
@@ -48,13 +48,13 @@ class Estimator {
 
   constructor(checkedExpr: CheckedExpr) {
     this.#checkedExpr = checkedExpr;
-    this.#self = checkedExpr.declared('self') ?? 'undeclared';
+    this.#self = checkedExpr.variableType('self') ?? 'undeclared';
   }
 
   estimate(expr: Expr): Estimate {
     const cachedEstimate = this.#cache.get(expr);
     if (cachedEstimate !== undefined) return cachedEstimate;
-    const baseEstimate = this.#estimate(expr);
+    const baseEstimate = this.#estimateUncached(expr);
     const estimate = { ...baseEstimate, size: baseEstimate.size ?? sizeFor(baseEstimate.source) ?? this.#sizeOfType(expr) };
     this.#cache.set(expr, estimate);
     return estimate;
@@ -63,7 +63,7 @@ class Estimator {
   #sizeOfType(expr: Expr): Range | undefined {
     const { kind } = this.#checkedExpr.typeOf(expr);
     const isScalar = ['bool', 'int', 'uint', 'double', 'null', 'timestamp', 'duration'].includes(kind);
-    return isScalar ? exactly(1) : undefined;
+    return isScalar ? exactRange(1) : undefined;
   }
 
   /**
@@ -77,10 +77,10 @@ class Estimator {
     return parentType === 'undeclared' ? parentType : (selectChild(parentType) ?? 'undeclared');
   }
 
-  #estimate(expr: Expr): Estimate {
+  #estimateUncached(expr: Expr): Estimate {
     switch (expr.node) {
       case 'const':
-        return { cost: zero, size: exactly(sizeOf(expr.value)) };
+        return { cost: zero, size: exactRange(sizeOf(expr.value)) };
       case 'ident':
         return this.#ident(expr);
       case 'select': {
@@ -103,8 +103,8 @@ class Estimator {
         const items = expr.items.map(({ value }) => this.estimate(value));
         return {
           cost: sum(creationCost.list, ...items.map(({ cost }) => cost)),
-          size: exactly(items.length),
-          entries: { key: exactly(1), value: unionOf(items) },
+          size: exactRange(items.length),
+          entries: { key: exactRange(1), value: unionOf(items) },
         };
       }
       case 'map': {
@@ -112,14 +112,14 @@ class Estimator {
         const values = expr.entries.map(({ value }) => this.estimate(value));
         return {
           cost: sum(creationCost.map, ...[...keys, ...values].map(({ cost }) => cost)),
-          size: exactly(keys.length),
+          size: exactRange(keys.length),
           entries: { key: unionOf(keys), value: unionOf(values) },
         };
       }
       case 'struct':
         return { cost: sum(creationCost.struct, ...expr.fields.map(({ value }) => this.estimate(value).cost)) };
       case 'fold':
-        return this.#fold(expr);
+        return this.#estimateFold(expr);
       default:
         return expr satisfies never;
     }
@@ -180,7 +180,7 @@ class Estimator {
     };
   }
 
-  #fold(fold: Fold): Estimate {
+  #estimateFold(fold: Fold): Estimate {
     const range = this.estimate(fold.range);
     const init = this.estimate(fold.init);
     this.#locals.push([fold.accumulator, { ...init, cost: accessCost }]);
@@ -236,7 +236,7 @@ function unionOf(items: readonly Estimate[]): Range {
   return items.length === 0 ? zero : items.map(({ size }) => size ?? unknownSize).reduce(union);
 }
 
-function unionEntries(a: Entries | undefined, b: Entries | undefined): Entries | undefined {
+function unionEntries(a: EntrySizes | undefined, b: EntrySizes | undefined): EntrySizes | undefined {
   return a === undefined || b === undefined
     ? undefined
     : { key: union(a.key, b.key), value: union(a.value, b.value) };

@@ -13,10 +13,10 @@ export const isReserved = (name: string): boolean => reserved.has(name);
  */
 export function escapeName(name: string): string | undefined {
   if (isReserved(name)) return `__${name}__`;
-  const escaped = name
+  const escapedName = name
     .replaceAll('__', '__underscores__')
     .replaceAll('.', '__dot__')
     .replaceAll('-', '__dash__')
     .replaceAll('/', '__slash__');
-  return /^[A-Za-z_]\w*$/.test(escaped) ? escaped : undefined;
+  return /^[A-Za-z_]\w*$/.test(escapedName) ? escapedName : undefined;
 }

@@ -49,7 +49,7 @@ export function declare(
 /** Overloads by function name. The map is built once for each combination of libraries. */
 export type Functions = ReadonlyMap<string, readonly Overload[]>;
 
-export function functionsOf(libraries: readonly Library[]): Functions {
+export function indexOverloads(libraries: readonly Library[]): Functions {
   const overloadsByName = new Map<string, Overload[]>();
   for (const overload of libraries.flat()) {
     const overloads = overloadsByName.get(overload.name);

@@ -92,7 +92,7 @@ class Planner {
       case 'struct':
         return this.#struct(expr);
       case 'fold':
-        return this.#fold(expr);
+        return this.#planFold(expr);
       default:
         return expr satisfies never;
     }
@@ -228,7 +228,7 @@ class Planner {
     };
   }
 
-  #fold(fold: Fold): Evaluator {
+  #planFold(fold: Fold): Evaluator {
     const { variable, variable2, accumulator } = fold;
     const range = this.evaluatorFor(fold.range);
     const init = this.evaluatorFor(fold.init);
@@ -315,16 +315,16 @@ function planAppend(list: Evaluator, item: Evaluator): Evaluator {
   };
 }
 
-/** `false && error` and `error && false` are false. `deciding` is the value that decides the result alone. */
-function logical(left: Evaluator, right: Evaluator, deciding: boolean): Evaluator {
+/** `false && error` and `error && false` are false. `shortCircuitValue` is the value that decides the result alone. */
+function logical(left: Evaluator, right: Evaluator, shortCircuitValue: boolean): Evaluator {
   return (evaluation) => {
     const leftValue = deferErrors(() => left(evaluation));
-    if (leftValue === deciding) return deciding;
+    if (leftValue === shortCircuitValue) return shortCircuitValue;
     const rightValue = right(evaluation);
-    if (rightValue === deciding) return deciding;
+    if (rightValue === shortCircuitValue) return shortCircuitValue;
     if (leftValue instanceof Failure) throw leftValue.error;
     if (typeof leftValue !== 'boolean' || typeof rightValue !== 'boolean') throw noOverload();
-    return !deciding;
+    return !shortCircuitValue;
   };
 }
 

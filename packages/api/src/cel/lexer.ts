@@ -56,13 +56,13 @@ export function tokenize(source: string): Token[] {
     const start = at;
     if (at >= source.length) return [...tokens, { type: 'end', text: '<EOF>', at }];
     const literal = match(stringPattern);
-    const digits = literal === null ? match(numberPattern) : null;
+    const numberMatch = literal === null ? match(numberPattern) : null;
     if (literal !== null) {
       const parts = literal.slice(1).filter((part) => part !== undefined);
       const value = decodeStringLiteral(parts[0] ?? '', parts[1] ?? '', start);
       tokens.push({ type: 'literal', text: literal[0], at: start, value });
-    } else if (digits !== null)
-      tokens.push({ type: 'literal', text: digits[0], at: start, value: decodeNumberLiteral(digits[0], start) });
+    } else if (numberMatch !== null)
+      tokens.push({ type: 'literal', text: numberMatch[0], at: start, value: decodeNumberLiteral(numberMatch[0], start) });
     else tokens.push(wordOrSymbol(match, start, source));
   }
 }
@@ -77,8 +77,8 @@ function wordOrSymbol(match: (pattern: RegExp) => RegExpExecArray | null, at: nu
     if (value !== undefined) return { type: 'literal', text: name, at, value };
     return { type: name === 'in' ? 'symbol' : 'ident', text: name, at };
   }
-  const escaped = match(quoted);
-  if (escaped !== null) return { type: 'quoted', text: escaped[1] ?? '', at };
+  const quotedName = match(quoted);
+  if (quotedName !== null) return { type: 'quoted', text: quotedName[1] ?? '', at };
   const tokenMatch = match(symbol);
   if (tokenMatch !== null) return { type: 'symbol', text: tokenMatch[0], at };
   const letter = String.fromCodePoint(source.codePointAt(at) ?? 0);

@@ -6,7 +6,7 @@ import type { Value } from './values.js';
 export const accumulatorName = '@result';
 
 type MacroCall = Omit<Call, 'node'>;
-type Expand = (call: MacroCall & { readonly target: Expr }) => Expr;
+type MacroExpander = (call: MacroCall & { readonly target: Expr }) => Expr;
 
 /**
  * Expands a CEL macro call, such as `list.all(x, x > 0)`, into its syntax tree, as cel-go does. Returns
@@ -110,7 +110,7 @@ function splitArguments(
 }
 
 const expandAll =
-  (hasTwoVariables: boolean): Expand =>
+  (hasTwoVariables: boolean): MacroExpander =>
   (macro) => {
     const { make, loopHeader, body } = splitArguments(macro, hasTwoVariables);
     return make.fold({
@@ -121,8 +121,8 @@ const expandAll =
     });
   };
 
-const exists =
-  (hasTwoVariables: boolean): Expand =>
+const expandExists =
+  (hasTwoVariables: boolean): MacroExpander =>
   (macro) => {
     const { make, loopHeader, body } = splitArguments(macro, hasTwoVariables);
     return make.fold({
@@ -133,8 +133,8 @@ const exists =
     });
   };
 
-const existsOne =
-  (hasTwoVariables: boolean): Expand =>
+const expandExistsOne =
+  (hasTwoVariables: boolean): MacroExpander =>
   (macro) => {
     const { make, loopHeader, body } = splitArguments(macro, hasTwoVariables);
     return make.fold({
@@ -148,16 +148,16 @@ const existsOne =
 
 type NodeFactory = ReturnType<typeof nodeFactory>;
 
-/** Builds a list or map. `grow` returns the accumulator with one more element. */
+/** Builds a list or map. `addElement` returns the accumulator with one more element. */
 const transform =
   (
     hasTwoVariables: boolean,
     init: (make: NodeFactory) => Expr,
-    grow: (make: NodeFactory, body: Expr, variable: string) => Expr,
-  ): Expand =>
+    addElement: (make: NodeFactory, body: Expr, variable: string) => Expr,
+  ): MacroExpander =>
   (macro) => {
     const { make, loopHeader, body, filter } = splitArguments(macro, hasTwoVariables);
-    const step = grow(make, body, loopHeader.variable);
+    const step = addElement(make, body, loopHeader.variable);
     return make.fold({
       ...loopHeader,
       init: init(make),
@@ -179,7 +179,7 @@ const transformMapEntry = transform(
   (make, body) => make.call('cel.@mapInsert', make.result, body),
 );
 
-const filter: Expand = (macro) => {
+const filter: MacroExpander = (macro) => {
   const { make, loopHeader, body } = splitArguments(macro, false);
   const step = make.call('_?_:_', body, append(make, make.ident(loopHeader.variable)), make.result);
   return make.fold({ ...loopHeader, init: make.list(), condition: make.constant(true), step });
@@ -190,7 +190,7 @@ const filter: Expand = (macro) => {
  * f(v), which is an optional itself.
  */
 const optionalMap =
-  (isFlat: boolean): Expand =>
+  (isFlat: boolean): MacroExpander =>
   ({ at: position, args, target, name }) => {
     const [variable, body] = args;
     const make = nodeFactory(position);
@@ -219,15 +219,15 @@ const optionalMap =
   };
 
 /** The macro expanders, keyed by macro name and argument count. */
-const macros: Readonly<Record<string, Expand>> = {
+const macros: Readonly<Record<string, MacroExpander>> = {
   'all 2': expandAll(false),
   'all 3': expandAll(true),
-  'exists 2': exists(false),
-  'exists 3': exists(true),
-  'exists_one 2': existsOne(false),
-  'exists_one 3': existsOne(true),
-  'existsOne 2': existsOne(false),
-  'existsOne 3': existsOne(true),
+  'exists 2': expandExists(false),
+  'exists 3': expandExists(true),
+  'exists_one 2': expandExistsOne(false),
+  'exists_one 3': expandExistsOne(true),
+  'existsOne 2': expandExistsOne(false),
+  'existsOne 3': expandExistsOne(true),
   'map 2': transformList(false),
   'map 3': transformList(false),
   'filter 2': filter,

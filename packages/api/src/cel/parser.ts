@@ -19,21 +19,21 @@ const reserved = new Set(
   ),
 );
 const relations = new Set(['==', '!=', '<', '<=', '>', '>=', 'in']);
-const expected = `{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}`;
+const expectedTokens = `{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}`;
 
 /** Parses a CEL expression and expands its macros. Throws CompileError. */
 export function parse(source: string): Expr {
-  const fail = (problem: Problem) => new CompileError(source, [problem]);
+  const toCompileError = (problem: Problem) => new CompileError(source, [problem]);
   const length = [...source].length;
   if (length > sourceLengthMax)
-    throw fail({
+    throw toCompileError({
       at: 0,
       message: `expression code point size exceeds limit: size: ${length}, limit ${sourceLengthMax}`,
     });
   try {
     return new Parser(tokenize(source)).whole();
   } catch (error) {
-    if (error instanceof SyntaxProblem) throw fail(error);
+    if (error instanceof SyntaxProblem) throw toCompileError(error);
     throw error;
   }
 }
@@ -48,7 +48,7 @@ class Parser {
   }
 
   whole(): Expr {
-    const expr = this.#expr();
+    const expr = this.#parseExpr();
     const { type, text, at } = this.#token;
     if (type === 'end') return expr;
     const sort = (this.#tokens[this.#tokenIndex + 1]?.type ?? 'end') === 'end' ? 'extraneous' : 'mismatched';
@@ -80,7 +80,7 @@ class Parser {
     throw new SyntaxProblem(at, `Syntax error: mismatched input '${tokenText}' expecting '${text}'`);
   }
 
-  #expr(): Expr {
+  #parseExpr(): Expr {
     this.#depth += 1;
     if (this.#depth > depthMax)
       throw new SyntaxProblem(this.#token.at, `expression recursion limit exceeded: ${depthMax}`);
@@ -92,7 +92,7 @@ class Parser {
     }
     const whenTrue = this.#parseChain('||', '_||_', () => this.#parseChain('&&', '_&&_', () => this.#relation()));
     this.#expect(':');
-    const whenFalse = this.#expr();
+    const whenFalse = this.#parseExpr();
     this.#depth -= 1;
     return callNode(question.at, '_?_:_', condition, whenTrue, whenFalse);
   }
@@ -172,7 +172,7 @@ class Parser {
         else expr = { node: 'select', at, operand: expr, field: field.text, isTest: false };
       } else if (this.#accept('[') !== undefined) {
         const name = this.#accept('?') === undefined ? '_[_]' : '_[?_]';
-        expr = callNode(at, name, expr, this.#expr());
+        expr = callNode(at, name, expr, this.#parseExpr());
         this.#expect(']');
       } else if (this.#is('{') && qualifiedName(expr) !== undefined)
         expr = this.#struct(qualifiedName(expr) ?? '');
@@ -184,7 +184,7 @@ class Parser {
     const { at } = this.#expect('(');
     const args: Expr[] = [];
     while (!this.#is(')')) {
-      args.push(this.#expr());
+      args.push(this.#parseExpr());
       if (this.#accept(',') === undefined) break;
     }
     this.#expect(')');
@@ -204,7 +204,7 @@ class Parser {
       return this.#is('(') ? this.#parseCall(name, undefined) : { node: 'ident', at, name };
     }
     if (type === 'symbol' && text === '(') {
-      const inner = this.#expr();
+      const inner = this.#parseExpr();
       this.#expect(')');
       return inner;
     }
@@ -215,13 +215,13 @@ class Parser {
     if (type === 'symbol' && text === '{') {
       const entries = this.#items('}', (): Entry => {
         const isOptional = this.#accept('?') !== undefined;
-        const key = this.#expr();
+        const key = this.#parseExpr();
         this.#expect(':');
-        return { key, value: this.#expr(), isOptional };
+        return { key, value: this.#parseExpr(), isOptional };
       });
       return { node: 'map', at, entries };
     }
-    throw new SyntaxProblem(at, `Syntax error: mismatched input '${text}' expecting ${expected}`);
+    throw new SyntaxProblem(at, `Syntax error: mismatched input '${text}' expecting ${expectedTokens}`);
   }
 
   #ident(): string {
@@ -232,7 +232,7 @@ class Parser {
 
   #item(): Item {
     const isOptional = this.#accept('?') !== undefined;
-    return { value: this.#expr(), isOptional };
+    return { value: this.#parseExpr(), isOptional };
   }
 
   /** Parses elements up to `end`, with an optional comma after the last one. */
@@ -254,7 +254,7 @@ class Parser {
       if (type !== 'ident' && type !== 'quoted')
         throw new SyntaxProblem(position, `Syntax error: mismatched input '${text}' expecting IDENTIFIER`);
       const colon = this.#expect(':');
-      return { field: text, at: colon.at, value: this.#expr(), isOptional };
+      return { field: text, at: colon.at, value: this.#parseExpr(), isOptional };
     });
     return { node: 'struct', at, name, fields };
   }

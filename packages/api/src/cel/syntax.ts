@@ -82,13 +82,13 @@ export class CompileError extends Error {
   override readonly name = 'CompileError';
   constructor(source: string, problems: readonly Problem[]) {
     const sorted = [...problems].sort((a, b) => a.at - b.at);
-    super(sorted.map((problem) => describe(source, problem)).join('\n'));
+    super(sorted.map((problem) => formatProblem(source, problem)).join('\n'));
   }
 }
 
 const snippetLengthMax = 16_384;
 
-function describe(source: string, { at, message }: Problem): string {
+function formatProblem(source: string, { at, message }: Problem): string {
   const linesUpToError = source.slice(0, at).split('\n');
   const column = [...(linesUpToError.at(-1) ?? '')].length;
   const header = `ERROR: <input>:${linesUpToError.length}:${column + 1}: ${message}`;

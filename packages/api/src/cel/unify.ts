@@ -12,7 +12,7 @@ export class TypeBindings {
   #bindings = new Map<string, Type>();
   #parameterCount = 0;
 
-  fresh(): Type {
+  newTypeParameter(): Type {
     this.#parameterCount += 1;
     return { kind: 'param', name: `_var${this.#parameterCount}`, params: [] };
   }
@@ -29,7 +29,7 @@ export class TypeBindings {
 
   /** Replaces type parameters by their types. Unbound parameters become dyn if `toDyn` is set. */
   resolve(type: Type, toDyn = false): Type {
-    const boundType = this.#find(type);
+    const boundType = this.#findBinding(type);
     if (boundType !== undefined) return this.resolve(boundType, toDyn);
     if (type.kind === 'param') return toDyn ? types.dyn : type;
     if (type.params.length === 0) return type;
@@ -37,7 +37,7 @@ export class TypeBindings {
     return params.every((param, at) => param === type.params[at]) ? type : { ...type, params };
   }
 
-  #find(type: Type): Type | undefined {
+  #findBinding(type: Type): Type | undefined {
     return type.kind === 'param' ? this.#bindings.get(type.name) : undefined;
   }
 
@@ -50,9 +50,9 @@ export class TypeBindings {
 
   #isAssignable(actual: Type, expected: Type): boolean {
     if (expected.kind === 'param') {
-      const hadType = this.#find(expected) !== undefined;
+      const wasBound = this.#findBinding(expected) !== undefined;
       if (this.#substitute(actual, expected)) return true;
-      if (hadType) return false;
+      if (wasBound) return false;
     }
     if (actual.kind === 'param') return this.#substitute(expected, actual);
     if (wildcards.has(actual.kind) || wildcards.has(expected.kind)) return true;
@@ -68,7 +68,7 @@ export class TypeBindings {
    */
   #substitute(type: Type, parameter: Type): boolean {
     if (sameType(type, parameter)) return true;
-    const boundType = this.#find(parameter);
+    const boundType = this.#findBinding(parameter);
     if (boundType === undefined) {
       if (this.#refersTo(type, parameter)) return false;
       this.#bindings.set(parameter.name, type);
@@ -76,15 +76,15 @@ export class TypeBindings {
     }
     if (sameType(type, boundType)) return true;
     if (!this.#isAssignable(type, boundType)) return false;
-    const general = mostGeneral(type, boundType);
-    if (!this.#refersTo(general, parameter)) this.#bindings.set(parameter.name, general);
+    const generalType = mostGeneral(type, boundType);
+    if (!this.#refersTo(generalType, parameter)) this.#bindings.set(parameter.name, generalType);
     return true;
   }
 
   #refersTo(type: Type, parameter: Type): boolean {
     if (type.kind === 'param') {
       if (type.name === parameter.name) return true;
-      const boundType = this.#find(type);
+      const boundType = this.#findBinding(type);
       return boundType !== undefined && this.#refersTo(boundType, parameter);
     }
     return type.params.some((param) => this.#refersTo(param, parameter));
@@ -111,7 +111,7 @@ function isLessSpecific(a: Type, b: Type): boolean {
 /** Replaces the type parameters of a declaration by new ones. */
 export function instantiate(type: Type, replacements: Map<string, Type>, mapping: TypeBindings): Type {
   if (type.kind === 'param') {
-    const boundType = replacements.get(type.name) ?? mapping.fresh();
+    const boundType = replacements.get(type.name) ?? mapping.newTypeParameter();
     replacements.set(type.name, boundType);
     return boundType;
   }

@@ -1,4 +1,4 @@
-import { durationNanos } from '@kubelab/world/duration';
+import { parseDurationNanos } from '@kubelab/world/duration';
 import { jsonText } from '../json/exact-json.js';
 import { getField, isObject } from '../json/json.js';
 import { type Type, types } from './types.js';
@@ -359,7 +359,7 @@ const durationNanosMax = 2n ** 63n - 1n;
 
 /** Parses Go's notation, such as `1h30m` or `-1.5s`. */
 export function parseDuration(text: string): Duration {
-  const nanos = durationNanos(text);
+  const nanos = parseDurationNanos(text);
   if (typeof nanos === 'string') throw new EvaluationError(nanos);
   return new Duration(nanos);
 }

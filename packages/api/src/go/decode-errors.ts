@@ -91,9 +91,9 @@ export function timeError(text: string, type: 'time' | 'microTime'): string {
   const parts = layoutParts.filter((part) => part !== '.000000' || type === 'microTime');
   let remainingText = text;
   for (const part of parts) {
-    const form =
+    const partPattern =
       part === 'Z07:00' ? '(\\.\\d+)?(Z|[+-]\\d\\d:\\d\\d)' : part.replace('.', '\\.').replace(/\d/g, '\\d');
-    const [matchedText] = new RegExp(`^${form}`).exec(remainingText) ?? [];
+    const [matchedText] = new RegExp(`^${partPattern}`).exec(remainingText) ?? [];
     if (matchedText === undefined)
       return `parsing time "${text}" as "${parts.join('')}": cannot parse "${remainingText}" as "${part}"`;
     remainingText = remainingText.slice(matchedText.length);

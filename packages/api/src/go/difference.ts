@@ -1,4 +1,4 @@
-import { escapedLikeGo } from '../status-errors.js';
+import { escapeHtmlLikeGo } from '../status-errors.js';
 
 const contextLines = 3;
 /** Beyond this many comparisons, only the common start and end of two texts are found. */
@@ -19,7 +19,7 @@ interface Span {
  */
 export function goDifference(old: unknown, current: unknown): string {
   const [oldLines = [], newLines = []] = [old, current].map((value) =>
-    escapedLikeGo(JSON.stringify(value, null, 1)).split('\n'),
+    escapeHtmlLikeGo(JSON.stringify(value, null, 1)).split('\n'),
   );
   const hunks: Span[][] = [];
   for (const change of changedSpans(oldLines, newLines)) {

@@ -1,5 +1,5 @@
 /** The token that the scanner expects next. In the two `first` states, a closing bracket is valid too. */
-type Expected = 'value' | 'first value' | 'key' | 'first key' | 'colon' | 'comma';
+type ExpectedToken = 'value' | 'first value' | 'key' | 'first key' | 'colon' | 'comma';
 
 /** The end of a token, or the position and the description of its syntax error. */
 type ScanResult = readonly [at: number, context?: string];
@@ -9,30 +9,30 @@ type ScanResult = readonly [at: number, context?: string];
  * character of the input.
  */
 export function jsonSyntaxError(text: string): string {
-  const [at, errorContext] = firstError(text);
+  const [at, errorContext] = findFirstError(text);
   if (at >= text.length) return 'unexpected end of JSON input';
   const character = text.charAt(at);
   const escapedCharacter = character === '"' ? character : JSON.stringify(character).slice(1, -1).replace("'", "\\'");
   return `invalid character '${escapedCharacter}' ${errorContext}`;
 }
 
-function firstError(text: string): ScanResult {
+function findFirstError(text: string): ScanResult {
   const closingBrackets: string[] = [];
-  let expected: Expected = 'value';
+  let expectedToken: ExpectedToken = 'value';
   for (let at = 0; at < text.length; at += 1) {
     const [character, closingBracket] = [text.charAt(at), closingBrackets.at(-1)];
     if (' \t\r\n'.includes(character)) continue;
-    if (character === closingBracket && (expected === 'comma' || expected.startsWith('first'))) {
+    if (character === closingBracket && (expectedToken === 'comma' || expectedToken.startsWith('first'))) {
       closingBrackets.pop();
-      expected = 'comma';
+      expectedToken = 'comma';
       continue;
     }
-    const errorContext = unexpectedTokenContext(character, expected, closingBracket);
+    const errorContext = unexpectedTokenContext(character, expectedToken, closingBracket);
     if (errorContext !== undefined) return [at, errorContext];
-    const [end, fault] = scanToken(text, at);
-    if (fault !== undefined) return [end, fault];
+    const [end, tokenError] = scanToken(text, at);
+    if (tokenError !== undefined) return [end, tokenError];
     if ('[{'.includes(character)) closingBrackets.push(character === '[' ? ']' : '}');
-    expected = nextExpected(character, expected, closingBracket);
+    expectedToken = nextExpected(character, expectedToken, closingBracket);
     at = end - 1;
   }
   return [text.length];
@@ -40,25 +40,25 @@ function firstError(text: string): ScanResult {
 
 function unexpectedTokenContext(
   character: string,
-  expected: Expected,
+  expectedToken: ExpectedToken,
   closingBracket: string | undefined,
 ): string | undefined {
-  if (expected.endsWith('value'))
+  if (expectedToken.endsWith('value'))
     return /[-\d"[{tfn]/.test(character) ? undefined : 'looking for beginning of value';
-  if (expected.endsWith('key'))
+  if (expectedToken.endsWith('key'))
     return character === '"' ? undefined : 'looking for beginning of object key string';
-  if (expected === 'colon') return character === ':' ? undefined : 'after object key';
+  if (expectedToken === 'colon') return character === ':' ? undefined : 'after object key';
   if (closingBracket === undefined) return 'after top-level value';
   if (character === ',') return undefined;
   return closingBracket === ']' ? 'after array element' : 'after object key:value pair';
 }
 
-function nextExpected(character: string, expected: Expected, closingBracket: string | undefined): Expected {
+function nextExpected(character: string, expectedToken: ExpectedToken, closingBracket: string | undefined): ExpectedToken {
   if (character === '[') return 'first value';
   if (character === '{') return 'first key';
   if (character === ',') return closingBracket === '}' ? 'key' : 'value';
   if (character === ':') return 'value';
-  return expected.endsWith('key') ? 'colon' : 'comma';
+  return expectedToken.endsWith('key') ? 'colon' : 'comma';
 }
 
 function scanToken(text: string, at: number): ScanResult {

@@ -20,15 +20,15 @@ const zeroScalars: Partial<Record<ScalarType, unknown>> = {
 };
 
 /** Converts a field's value to the internal form. */
-export function goValue(type: FieldType | undefined, value: unknown): unknown {
+export function toGoValue(type: FieldType | undefined, value: unknown): unknown {
   if (type === undefined || type.is === 'scalar') return value ?? null;
-  if (type.is === 'object') return isObject(value) ? goStruct(type.name, value) : (value ?? null);
-  if (Array.isArray(value)) return value.length === 0 ? null : value.map((item) => goValue(type.of, item));
+  if (type.is === 'object') return isObject(value) ? toGoStruct(type.name, value) : (value ?? null);
+  if (Array.isArray(value)) return value.length === 0 ? null : value.map((item) => toGoValue(type.of, item));
   if (!isObject(value)) return value ?? null;
   return Object.fromEntries(
     Object.keys(value)
       .sort()
-      .map((key) => [key, goValue(type.of, value[key])]),
+      .map((key) => [key, toGoValue(type.of, value[key])]),
   );
 }
 
@@ -39,7 +39,7 @@ export function unsetGoValue(typeName: string, name: string): unknown {
 }
 
 function zeroOf(type: FieldType | undefined): unknown {
-  if (type?.is === 'object') return goStruct(type.name, {});
+  if (type?.is === 'object') return toGoStruct(type.name, {});
   return type?.is === 'scalar' ? (zeroScalars[type.scalar] ?? null) : null;
 }
 
@@ -47,7 +47,7 @@ function zeroOf(type: FieldType | undefined): unknown {
  * Converts an object to the internal form. Pass `layout` to print a different Go struct, which has only some
  * of the type's fields.
  */
-export function goStruct(typeName: string, object: JsonObject, layout = shortType(typeName)): JsonObject {
+export function toGoStruct(typeName: string, object: JsonObject, layout = shortType(typeName)): JsonObject {
   const fields = internalGoFields[layout];
   if (fields === undefined) return object;
   const source = layout === 'core.v1.PodSpec' ? withInternalContext(object) : object;
@@ -58,8 +58,8 @@ export function goStruct(typeName: string, object: JsonObject, layout = shortTyp
     // The first character of an entry says how an unset field is printed: `-` omits it, `+` prints the zero
     // value of its type, and the other marks are in `zeros`.
     const [mark, value] = [field.charAt(0), source[jsonName]];
-    if (name === 'ObjectMeta') Object.assign(printed, goValue(type, value));
-    else if (value !== undefined) printed[name] = goValue(type, value);
+    if (name === 'ObjectMeta') Object.assign(printed, toGoValue(type, value));
+    else if (value !== undefined) printed[name] = toGoValue(type, value);
     else if (mark !== '-') printed[name] = mark === '+' ? zeroOf(type) : zeros[mark];
   }
   return printed;

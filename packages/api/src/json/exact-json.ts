@@ -9,7 +9,7 @@ const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
  * escaped by doubling it.
  */
 const mark = '\u0001';
-const escapedMark = '"\\u0001';
+const escapedMarker = '"\\u0001';
 
 /** Integers with fewer digits are always exact. */
 const digitsMin = 16;
@@ -37,23 +37,23 @@ function hasLongNumber(text: string): boolean {
 export function parseExact(text: string): unknown {
   const value: unknown = JSON.parse(text);
   if (!hasLongNumber(text)) return value;
-  let hasLarge = false;
+  let hasBigint = false;
   const marked = text.replace(tokens, (token) => {
-    if (token.startsWith('"')) return token.startsWith(escapedMark) ? escapedMark + token.slice(1) : token;
-    const exact = exactInteger(token);
-    if (typeof exact !== 'bigint') return token;
-    hasLarge = true;
-    return `${escapedMark}${token}"`;
+    if (token.startsWith('"')) return token.startsWith(escapedMarker) ? escapedMarker + token.slice(1) : token;
+    const integer = parseExactNumber(token);
+    if (typeof integer !== 'bigint') return token;
+    hasBigint = true;
+    return `${escapedMarker}${token}"`;
   });
-  return hasLarge ? restoreBigints(JSON.parse(marked)) : value;
+  return hasBigint ? restoreBigints(JSON.parse(marked)) : value;
 }
 
 /** Returns a bigint if the text is an int64 that no number holds exactly, else a number. */
-export function exactInteger(text: string): number | bigint {
+export function parseExactNumber(text: string): number | bigint {
   const number = Number(text);
   if (!/^-?\d{16,19}$/.test(text) || Number.isSafeInteger(number)) return number;
-  const exact = BigInt(text);
-  return BigInt.asIntN(64, exact) === exact ? exact : number;
+  const integer = BigInt(text);
+  return BigInt.asIntN(64, integer) === integer ? integer : number;
 }
 
 function restoreBigints(value: unknown): unknown {
@@ -87,8 +87,8 @@ export function jsonText(value: unknown, indent?: number): string {
   );
   return marked.replace(tokens, (token, at: number) => {
     const isKey = marked.charAt(at + token.length) === ':';
-    if (isKey || !token.startsWith(escapedMark)) return token;
-    const afterMarker = token.slice(escapedMark.length);
+    if (isKey || !token.startsWith(escapedMarker)) return token;
+    const afterMarker = token.slice(escapedMarker.length);
     return afterMarker.startsWith('\\u0001') ? `"${afterMarker}` : afterMarker.slice(0, -1);
   });
 }

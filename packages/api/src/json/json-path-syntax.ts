@@ -1,5 +1,5 @@
 /** Parses Kubernetes' dialect of JSONPath (https://kubernetes.io/docs/reference/kubectl/jsonpath/). */
-import { exactInteger } from './exact-json.js';
+import { parseExactNumber } from './exact-json.js';
 
 /** A template that cannot be parsed, or does not fit the value. The messages are those of Kubernetes. */
 export class JsonPathError extends Error {
@@ -38,7 +38,7 @@ const fieldStep = (text: string): Step =>
  */
 const kubernetesRules: readonly Rule[] = [
   [/[ $@]/y, () => []],
-  [sticky(String.raw`\[\?\(([^)"'\n]*(?:(?:${quoted})[^)\n]*)?)\)\]`), filter],
+  [sticky(String.raw`\[\?\(([^)"'\n]*(?:(?:${quoted})[^)\n]*)?)\)\]`), parseFilter],
   [/\[\?\((.*)/y, (rest) => fail(rest.includes(')') ? 'unclosed array expect ]' : 'unterminated filter')],
   [/\[([^\]\n]*)\]/y, subscript],
   [/\[/y, () => fail('unterminated array')],
@@ -124,7 +124,7 @@ function subscript(text: string, rules: readonly Rule[]): Path {
   return [parts.length === 1 ? { is: 'index', at: from } : { is: 'slice', from, to, stride }];
 }
 
-function filter(text: string, rules: readonly Rule[]): Path {
+function parseFilter(text: string, rules: readonly Rule[]): Path {
   const [, left = text, operator = '', right = ''] = /^([^!<>=]+)([!<>=]+)(.+)$/.exec(text) ?? [];
   const isBareText =
     rules === forgivingRules && Number.isNaN(Number(right)) && !/^(["'@]|true$|false$)/.test(right.trim());
@@ -134,7 +134,7 @@ function filter(text: string, rules: readonly Rule[]): Path {
 
 function parseNumber(text: string): Path {
   if (Number.isNaN(Number(text))) fail(`cannot parse number ${text}`);
-  return [{ is: 'constant', value: exactInteger(text), isFloat: text.includes('.') }];
+  return [{ is: 'constant', value: parseExactNumber(text), isFloat: text.includes('.') }];
 }
 
 const escapes: Readonly<Record<string, string>> = {

@@ -1,5 +1,5 @@
 import { goText } from '../patch/go-text.js';
-import { goJson, goNumber } from './go-json.js';
+import { goJson, formatGoNumber } from './go-json.js';
 import { isObject } from './json.js';
 import { fail, JsonPathError, type Path, parseTemplate, type Step } from './json-path-syntax.js';
 
@@ -33,18 +33,18 @@ export function parseJsonPath(
   const [path] = emptyOnError(() => parseTemplate(`{${text}}`, isForgiving));
   if (path === undefined || path.some(({ is }) => is === 'word' || (isForgiving && is === 'constant')))
     return undefined;
-  return (value) => emptyOnError(() => new Search(isForgiving, pathValuesMax).follow(path, [value]));
+  return (value) => emptyOnError(() => new Search(isForgiving, pathValuesMax).evaluatePath(path, [value]));
 }
 
 /** Prints a result as `kubectl get -o jsonpath` does. */
 export function jsonPathText(value: unknown): string {
-  if (typeof value === 'number') return goNumber(value);
+  if (typeof value === 'number') return formatGoNumber(value);
   return typeof value === 'string' ? value : goJson(value);
 }
 
-function emptyOnError<T>(find: () => T[]): T[] {
+function emptyOnError<T>(operation: () => T[]): T[] {
   try {
-    return find();
+    return operation();
   } catch (error) {
     if (error instanceof JsonPathError) return [];
     throw error;
@@ -54,7 +54,7 @@ function emptyOnError<T>(find: () => T[]): T[] {
 const keywordOf = ([first]: Path) => (first?.is === 'word' ? first.name : undefined);
 
 /** Returns the position of the `{end}` of the range at `start`, or -1. */
-function endOf(paths: readonly Path[], start: number): number {
+function rangeEndIndex(paths: readonly Path[], start: number): number {
   let openRanges = 0;
   return paths.findIndex((path, at) => {
     if (at >= start) openRanges += Number(keywordOf(path) === 'range') - Number(keywordOf(path) === 'end');
@@ -76,15 +76,15 @@ class Search {
     let end = -1;
     return this.#countTowardLimit(paths).flatMap((path, at) => {
       if (at <= end) return [];
-      if (keywordOf(path) !== 'range') return [this.follow(path, [value])];
+      if (keywordOf(path) !== 'range') return [this.evaluatePath(path, [value])];
       // Without an {end}, the rest is printed for each item, and once more for the value itself.
-      end = endOf(paths, at);
+      end = rangeEndIndex(paths, at);
       const body = paths.slice(at + 1, end < 0 ? undefined : end);
-      return this.follow(path.slice(1), [value]).flatMap((item) => this.template(body, item, depth + 1));
+      return this.evaluatePath(path.slice(1), [value]).flatMap((item) => this.template(body, item, depth + 1));
     });
   }
 
-  follow(path: Path, start: unknown[]): unknown[] {
+  evaluatePath(path: Path, start: unknown[]): unknown[] {
     return path.reduce((values, step) => this.#applyStep(step, values), start);
   }
 
@@ -94,7 +94,7 @@ class Search {
   }
 
   #applyStep(step: Step, values: unknown[]): unknown[] {
-    const each = (take: (value: unknown) => unknown[], inputs = values) =>
+    const flatMapValues = (take: (value: unknown) => unknown[], inputs = values) =>
       inputs.flatMap((value) =>
         this.#countTowardLimit(this.#isForgiving ? emptyOnError(() => take(value)) : take(value)),
       );
@@ -104,34 +104,34 @@ class Search {
           step.name === 'end' ? 'not in range, nothing to end' : `unrecognized identifier ${step.name}`,
         );
       case 'constant':
-        return typeof step.value === 'string' ? [step.value] : each(() => [step.value]);
+        return typeof step.value === 'string' ? [step.value] : flatMapValues(() => [step.value]);
       case 'field':
-        return each((value) =>
+        return flatMapValues((value) =>
           isObject(value) && Object.hasOwn(value, step.name) ? [value[step.name]] : [],
         );
       case 'children':
-        return each((value) =>
+        return flatMapValues((value) =>
           typeof value === 'string' && !this.#isForgiving
             ? [...new TextEncoder().encode(value)]
             : childrenOf(value),
         );
       case 'descendants':
-        return each(descendants, this.#isForgiving ? [...new Set(values)] : values);
+        return flatMapValues(descendantsOf, this.#isForgiving ? [...new Set(values)] : values);
       case 'index':
       case 'slice': {
         // Kubernetes stops at the first list from which the slice takes nothing.
         const stop = this.#isForgiving
           ? -1
           : values.findIndex((value) => value !== null && slice(step, value).length === 0);
-        return each(
+        return flatMapValues(
           (value) => (value === null ? [] : slice(step, value)),
           stop < 0 ? values : values.slice(0, stop),
         );
       }
       case 'union':
-        return step.paths.flatMap((path) => this.follow(path, values));
+        return step.paths.flatMap((path) => this.evaluatePath(path, values));
       case 'filter':
-        return each((value) =>
+        return flatMapValues((value) =>
           Array.isArray(value)
             ? this.#countTowardLimit(value).filter((item) => this.#matchesFilter(step, item))
             : fail(`${goText(value)} is not array or slice and cannot be filtered`),
@@ -144,7 +144,7 @@ class Search {
   #matchesFilter({ left, operator, right }: Step & { is: 'filter' }, item: unknown): boolean {
     if (operator === '') {
       // In Kubernetes, a path that fails counts as present.
-      const [isPresent = true] = emptyOnError(() => [this.follow(left, [item]).length > 0]);
+      const [isPresent = true] = emptyOnError(() => [this.evaluatePath(left, [item]).length > 0]);
       return isPresent;
     }
     const a = this.#operand(left, item);
@@ -157,7 +157,7 @@ class Search {
   }
 
   #operand(path: Path, item: unknown): { value: unknown; type: string } | undefined {
-    const [value, ...extraValues] = this.follow(path, [item]);
+    const [value, ...extraValues] = this.evaluatePath(path, [item]);
     if (extraValues.length > 0) fail('can only compare one element at a time');
     const lastStep = path.at(-1);
     const isFloat =
@@ -195,10 +195,10 @@ function childrenOf(value: unknown): unknown[] {
 }
 
 /** Returns the value and its descendants, limited to non-empty objects, lists and strings. */
-function descendants(value: unknown): unknown[] {
+function descendantsOf(value: unknown): unknown[] {
   const childValues = childrenOf(value);
   return childValues.length > 0 || (typeof value === 'string' && value !== '')
-    ? [value, ...childValues.flatMap(descendants)]
+    ? [value, ...childValues.flatMap(descendantsOf)]
     : [];
 }
 

@@ -62,9 +62,9 @@ function countKeysInText(text: string): number {
 /** Returns the position of the next quote that is not escaped. */
 function endOfString(text: string, start: number): number {
   for (let end = text.indexOf('"', start + 1); ; end = text.indexOf('"', end + 1)) {
-    let escapes = 0;
-    while (text.charCodeAt(end - 1 - escapes) === backslashCode) escapes += 1;
-    if (escapes % 2 === 0) return end;
+    let backslashCount = 0;
+    while (text.charCodeAt(end - 1 - backslashCount) === backslashCode) backslashCount += 1;
+    if (backslashCount % 2 === 0) return end;
   }
 }
 
@@ -170,7 +170,7 @@ export function deepEqual(a: unknown, b: unknown): boolean {
  * Returns a canonical string: equal values get the same string, regardless of field order. Callers use it as
  * a Set or Map key to find duplicates in linear time.
  */
-export function equalityText(value: unknown): string {
+export function canonicalKey(value: unknown): string {
   const sorted = (_name: string, fieldValue: unknown) => {
     if (typeof fieldValue === 'bigint') return `${fieldValue}n`;
     if (!isObject(fieldValue)) return fieldValue;

@@ -25,7 +25,7 @@ export function goType(typeName: string): GoType {
 
 function buildAndCacheType(typeName: string): GoType {
   const marked = new Set(goFields[typeName]?.split(' '));
-  const fields = [...objectType(typeName).values()].map((field) => goField(field, marked));
+  const fields = [...objectType(typeName).values()].map((field) => toGoField(field, marked));
   const type = {
     fields: new Map(fields.map((field) => [field.name, field])),
     present: fields.filter((field) => field.unset === 'zero' || isRetainedWhenEmpty(field)),
@@ -42,7 +42,7 @@ export function isRetainedWhenEmpty({ unset, required, type }: GoField): boolean
 /** Structs whose zero value is written as null. */
 const nullScalars = ['time', 'microTime', 'any'];
 
-function goField(field: Field, marked: ReadonlySet<string>): GoField {
+function toGoField(field: Field, marked: ReadonlySet<string>): GoField {
   const { name, type } = field;
   const zero = type.is === 'scalar' && nullScalars.includes(type.scalar) ? 'null' : 'zero';
   // The generated table prefixes field names: `?` means null when unset, `+` means the zero value when unset,

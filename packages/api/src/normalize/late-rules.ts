@@ -28,11 +28,11 @@ interface TypeRule extends Rule {
   readonly off?: FeatureName;
 }
 
-function defaultRule(type: string, name: string, fallback: (value: JsonObject) => unknown): TypeRule {
+function defaultRule(type: string, name: string, getDefault: (value: JsonObject) => unknown): TypeRule {
   return {
     type,
     applies: (value) => value[name] === undefined,
-    apply: (value) => Object.assign(value, { [name]: fallback(value) }),
+    apply: (value) => Object.assign(value, { [name]: getDefault(value) }),
   };
 }
 

@@ -32,7 +32,7 @@ class NotApplicable extends Error {
 
 /**
  * Applies a JSON patch. Throws 400 if it is not a list of objects. If an operation cannot be applied, it
- * throws the error that `errorOf` returns, by default 422. The target is not changed.
+ * throws the error that `createError` returns, by default 422. The target is not changed.
  *
  * Kubernetes departs from RFC 6902, and so does this function:
  * - A negative index counts from the end of its list.
@@ -43,7 +43,7 @@ class NotApplicable extends Error {
 export function jsonPatch(
   target: unknown,
   patch: unknown,
-  errorOf: (failure: FailedOperation) => Error = rejectedError,
+  createError: (failure: FailedOperation) => Error = rejectedError,
 ): unknown {
   if (!Array.isArray(patch) || !patch.every((operation) => operation === null || isObject(operation)))
     throw statusErrors.badRequest('error decoding patch: a JSON patch is a list of operations');
@@ -58,7 +58,7 @@ export function jsonPatch(
     for (const operation of patch) document.apply(operation ?? {});
   } catch (error) {
     if (!(error instanceof NotApplicable)) throw error;
-    throw errorOf({ message: error.message, isFailedTest: error.message.startsWith('testing value') });
+    throw createError({ message: error.message, isFailedTest: error.message.startsWith('testing value') });
   }
   // Several shallow operations can create a deep result, and later steps process it recursively.
   if (isDeeperThan(document.root, depthMax)) throw tooDeep();
@@ -105,11 +105,11 @@ class Document {
 
   apply({ op: rawOp, path, from, value = null }: JsonObject): void {
     const op = typeof rawOp === 'string' ? rawOp : 'unknown';
-    const describe = getField(missingParentMessages, op);
-    if (describe === undefined) throw new NotApplicable(`Unexpected kind: ${op}`);
+    const describeMissingParent = getField(missingParentMessages, op);
+    if (describeMissingParent === undefined) throw new NotApplicable(`Unexpected kind: ${op}`);
     if (typeof path !== 'string')
       throw new NotApplicable(`${op} operation failed to decode path: missing value`);
-    const locateTarget = () => this.#find(op, path, describe(path));
+    const locateTarget = () => this.#locate(op, path, describeMissingParent(path));
     if (op === 'add') insert(locateTarget(), deepClone(value));
     else if (op === 'remove') removeAt(locateTarget());
     else if (op === 'test') {
@@ -127,7 +127,7 @@ class Document {
       throw new NotApplicable(
         `${op} operation failed to decode from: operation, missing from field: missing value`,
       );
-    const location = this.#find(op, from, `doc is missing from path: ${from}`);
+    const location = this.#locate(op, from, `doc is missing from path: ${from}`);
     if (op === 'move') return removeAt({ ...location, errorPrefix: `error in move for path: '${location.key}'` });
     const copiedValue = read({ ...location, errorPrefix: `error in copy for from: '${from}'` });
     if (isDeeperThan(copiedValue, depthMax)) throw tooDeep();
@@ -138,7 +138,7 @@ class Document {
     );
   }
 
-  #find(op: string, path: string, missingMessage: string): Location {
+  #locate(op: string, path: string, missingMessage: string): Location {
     const keys = path
       .split('/')
       .slice(1)

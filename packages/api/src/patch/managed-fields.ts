@@ -308,7 +308,7 @@ function throwConflicts(conflicts: readonly Conflict[]): void {
   const text =
     causes.length === 1 && firstCause !== undefined
       ? `Apply failed with 1 conflict: ${firstCause.message}: ${firstCause.field}`
-      : `Apply failed with ${causes.length} conflicts: ${groupedText(causes)}`;
+      : `Apply failed with ${causes.length} conflicts: ${formatByOwner(causes)}`;
   throw apiError('Conflict', text, {
     details: { causes: causes.map((cause) => ({ reason: 'FieldManagerConflict', ...cause })) },
   });
@@ -327,7 +327,7 @@ function ownerText(entry: Entry): string {
   return `conflict with "${entry.manager}"${sub}${using}`;
 }
 
-function groupedText(causes: readonly { message: string; field: string }[]): string {
+function formatByOwner(causes: readonly { message: string; field: string }[]): string {
   const byOwner = new Map<string, string[]>();
   for (const { message, field } of causes) {
     const fields = byOwner.get(message);

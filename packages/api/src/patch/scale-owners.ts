@@ -46,7 +46,7 @@ export function managedFieldsFromScale(
   const managers = new Map(
     replicaManagersOf(scale, () => scaleReplicasPath).map((entry) => [keyOf(entry), entry]),
   );
-  const existing = (object.metadata.managedFields ?? []).map((entry) => {
+  const existingEntries = (object.metadata.managedFields ?? []).map((entry) => {
     const setOperation = managers.delete(keyOf(entry)) ? union : difference;
     return { ...entry, fieldsV1: setOperation(fieldsIn(entry), setOf(pathIn(entry.apiVersion))) };
   });
@@ -56,7 +56,7 @@ export function managedFieldsFromScale(
     fieldsV1: setOf(pathIn(object.apiVersion)),
   }));
   const rank = ({ operation }: ManagedFieldsEntry) => Number(operation === 'Update');
-  return [...addedEntries, ...existing]
+  return [...addedEntries, ...existingEntries]
     .filter(({ fieldsV1 }) => !isEmpty(fieldsV1))
     .sort((a, b) => rank(a) - rank(b));
 }

@@ -1,5 +1,5 @@
 import { jsonText } from '../json/exact-json.js';
-import { equalityText, isObject, type JsonObject } from '../json/json.js';
+import { canonicalKey, isObject, type JsonObject } from '../json/json.js';
 import { type Field, objectType } from '../schema.js';
 import { apiError, statusErrors } from '../status-errors.js';
 import { goText } from './go-text.js';
@@ -16,7 +16,7 @@ export function strategicMergePatch(typeName: string, target: unknown, patch: un
 }
 
 const setOrder = '$setElementOrder/';
-const deleteFrom = '$deleteFromPrimitiveList/';
+const deleteFromListPrefix = '$deleteFromPrimitiveList/';
 
 function mergeObject(typeName: string | undefined, target: JsonObject, patch: JsonObject): JsonObject {
   const directive = directiveOf(patch);
@@ -30,7 +30,7 @@ function mergeObject(typeName: string | undefined, target: JsonObject, patch: Js
       : Object.fromEntries(Object.entries(target).filter(([key]) => keysToRetain.has(key)));
   for (const [key, value] of Object.entries(patch)) {
     if (key === '__proto__') continue;
-    if (key.startsWith(deleteFrom)) removeFromList(result, key.slice(deleteFrom.length), value);
+    if (key.startsWith(deleteFromListPrefix)) removeFromList(result, key.slice(deleteFromListPrefix.length), value);
     if (key.startsWith('$')) continue;
     const isNew = result[key] === undefined && orderOf(patch, key) === undefined;
     if (value === null || (isNew && hasDirective(value))) delete result[key];
@@ -160,10 +160,10 @@ function positionsIn(list: readonly unknown[], mergeKey: string | undefined): (i
   const keyOf = keyBy(mergeKey);
   const indexByKey = new Map<string, number>();
   for (const [at, item] of list.entries()) {
-    const key = equalityText(keyOf(item));
+    const key = canonicalKey(keyOf(item));
     if (!indexByKey.has(key)) indexByKey.set(key, at);
   }
-  return (item) => indexByKey.get(equalityText(keyOf(item))) ?? -1;
+  return (item) => indexByKey.get(canonicalKey(keyOf(item))) ?? -1;
 }
 
 /** If the patch contains an order, all items that it sets must appear there, in the same order. */

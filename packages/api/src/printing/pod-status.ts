@@ -67,11 +67,11 @@ export function restartsText(pod: Pod, nowMs: number): string {
  */
 export function statusText(pod: Pod): string {
   const { status, metadata } = pod;
-  const gated =
+  const isGated =
     status?.conditions?.some(
       (condition) => condition.type === 'PodScheduled' && condition.reason === 'SchedulingGated',
     ) === true;
-  const baseText = gated ? 'SchedulingGated' : (status?.reason ?? status?.phase ?? 'Unknown');
+  const baseText = isGated ? 'SchedulingGated' : (status?.reason ?? status?.phase ?? 'Unknown');
   // Sidecars may fail after the pod's work is done, so the other containers determine
   // the status of an initialized pod.
   const isInitialized = hasCondition(pod, 'Initialized');

@@ -3,7 +3,7 @@ import {
   defineType,
   type Field,
   type FieldType,
-  forgetTypes,
+  unregisterTypes,
   type ObjectType,
 } from '../schema.js';
 import {
@@ -26,7 +26,7 @@ const untyped: FieldType = { is: 'scalar', scalar: 'any' };
  * removes the types.
  */
 export function defineSchemaTypes(name: string, schema: Schema): () => void {
-  const defined: string[] = [];
+  const definedNames: string[] = [];
   const typeOf = (subschema: Schema, typeName: string): FieldType => {
     if (isIntOrString(subschema)) return untyped;
     const items = itemsOf(subschema);
@@ -46,17 +46,17 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
     return { is: 'object', name: typeName, isAtomic };
   };
   const defineObject = (subschema: Schema, typeName: string, isResource: boolean) => {
-    defined.push(typeName);
+    definedNames.push(typeName);
     defineType(typeName, (): ObjectType => {
       const fields = propertiesOf(subschema).map(([field, property]) =>
-        fieldOf(field, property, typeOf(property, `${typeName}.${field}`)),
+        buildField(field, property, typeOf(property, `${typeName}.${field}`)),
       );
       const ofResource = isResource ? resourceFields : [];
       return new Map([...fields, ...ofResource].map((field) => [field.name, field]));
     });
   };
   defineObject(schema, name, true);
-  return () => forgetTypes(defined);
+  return () => unregisterTypes(definedNames);
 }
 
 function scalarOf({ type, format }: Schema): FieldType {
@@ -66,7 +66,7 @@ function scalarOf({ type, format }: Schema): FieldType {
   return isPlain ? { is: 'scalar', scalar: type } : untyped;
 }
 
-function fieldOf(name: string, schema: Schema, type: FieldType): Field {
+function buildField(name: string, schema: Schema, type: FieldType): Field {
   const listType = schema['x-kubernetes-list-type'];
   const isAtomic = schema['x-kubernetes-map-type'] === 'atomic' || listType === 'atomic';
   return {
@@ -82,7 +82,7 @@ function fieldOf(name: string, schema: Schema, type: FieldType): Field {
 }
 
 const resourceFields: readonly Field[] = [
-  fieldOf('apiVersion', { type: 'string' }, untyped),
-  fieldOf('kind', { type: 'string' }, untyped),
-  fieldOf('metadata', { type: 'object' }, { is: 'object', name: metadataType }),
+  buildField('apiVersion', { type: 'string' }, untyped),
+  buildField('kind', { type: 'string' }, untyped),
+  buildField('metadata', { type: 'object' }, { is: 'object', name: metadataType }),
 ];

@@ -29,7 +29,7 @@ interface SchemaLocation {
 }
 
 /** Whether the schema uses an unsupported keyword. If so, the structural checks are skipped. */
-export function hasUnsupported(schema: Schema): boolean {
+export function hasUnsupportedKeyword(schema: Schema): boolean {
   return (
     unsupported.some((name) => schema[name] !== undefined) ||
     schema.$schema !== undefined ||

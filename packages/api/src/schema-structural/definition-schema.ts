@@ -1,7 +1,7 @@
 import type { FieldError } from '../contract.js';
 import { deepClone } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
-import { hasUnsupported, usageErrors } from './definition-features.js';
+import { hasUnsupportedKeyword, usageErrors } from './definition-features.js';
 import { completenessErrors, levelErrors } from './definition-structure.js';
 import { embeddedErrors } from './embedded.js';
 import { toCrdGoStruct } from './go-structs.js';
@@ -21,7 +21,7 @@ export function definitionSchemaErrors(schema: Schema, path: string, hasStatus =
     ...(schema.nullable
       ? [fieldErrors.forbidden(`${path}.nullable`, 'nullable cannot be true at the root')]
       : []),
-    ...(subschemas.some(hasUnsupported) ? [] : structureErrors(schema, path)),
+    ...(subschemas.some(hasUnsupportedKeyword) ? [] : structureErrors(schema, path)),
     ...usageErrors(schema, { path, isRoot: true }),
   ];
   if (errors.length > 0 || !subschemas.some(({ $schema }) => $schema)) return errors;
@@ -86,8 +86,8 @@ function* oneDefaultErrors(schema: Schema, field: string, isMetadata: boolean): 
   const value = schema.default;
   if (!isMetadata && prune(schema, deepClone(value), isEmbedded(schema)).length > 0)
     yield fieldErrors.invalid(field, value, 'must not have unknown fields');
-  const embedded = embeddedErrors(schema, value, field);
-  if (embedded.length > 0) return yield* embedded;
+  const embeddedObjectErrors = embeddedErrors(schema, value, field);
+  if (embeddedObjectErrors.length > 0) return yield* embeddedObjectErrors;
   for (const error of schemaValueErrors(schema, value))
     yield { ...error, field: error.field === '<nil>' ? field : `${field}.${error.field}` };
 }

@@ -182,9 +182,9 @@ function nestedErrors(schema: Schema, path: string): FieldError[] {
     errors.push(...nestedErrors(property, `${path}.properties[${name}]`));
   for (const [name, detail] of nestedForbidden) {
     const keywordValue = schema[name];
-    const empty =
+    const isEmpty =
       keywordValue === undefined || keywordValue === '' || keywordValue === false || (Array.isArray(keywordValue) && keywordValue.length === 0);
-    if (!empty) errors.push(fieldErrors.forbidden(`${path}.${name}`, detail));
+    if (!isEmpty) errors.push(fieldErrors.forbidden(`${path}.${name}`, detail));
   }
   if (propertyOf(schema, 'metadata') !== undefined)
     errors.push(

@@ -50,7 +50,7 @@ export function* definitionErrors(
  * Returns a warning for each unrecognized string format in the schemas, unless the old spec already uses that
  * format.
  */
-export function formatWarnings(spec: Spec | undefined, old: Spec | undefined): string[] {
+export function unknownFormatWarnings(spec: Spec | undefined, old: Spec | undefined): string[] {
   const unknownFormats = (crdSpec: Spec | undefined) =>
     schemasOf(crdSpec).flatMap(({ type, format }) =>
       type === 'string' && format && !isKnownFormat(format) ? format : [],
@@ -86,12 +86,12 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
       'must be false in order to use defaults in the schema',
     );
   const { shared, perVersion } = splitShared(versions);
-  const hasStatus = versions.map(({ subresources }) => subresources?.status !== undefined);
+  const hasStatusByVersion = versions.map(({ subresources }) => subresources?.status !== undefined);
   for (const [at, version] of perVersion.entries()) {
     const path = `spec.versions[${at}]`;
     yield* labelErrors(`${path}.name`, version.name);
     yield* deprecationErrors(version, path);
-    yield* versionFieldErrors(version, path, hasStatus[at] === true);
+    yield* versionFieldErrors(version, path, hasStatusByVersion[at] === true);
   }
   const invalid = (detail: string) =>
     fieldErrors.invalid(
@@ -107,7 +107,7 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
   for (const name of ['plural', 'singular', 'kind', 'listKind'] as const)
     if (!names[name]) yield fieldErrors.required(`spec.names.${name}`);
   yield* namesErrors(names, 'spec.names');
-  yield* versionFieldErrors(shared, 'spec', hasStatus.includes(true));
+  yield* versionFieldErrors(shared, 'spec', hasStatusByVersion.includes(true));
 }
 
 function labelErrors(field: string, name: string): FieldError[] {

@@ -37,8 +37,8 @@ function checkEmbeddedObjects(schema: Schema | undefined, value: unknown, path: 
   if (!isObject(value)) return [];
   const nestedErrors = Object.entries(value).flatMap(([name, item]) => {
     const property = propertyOf(schema, name);
-    const here = property === undefined ? `${path}[${name}]` : `${path}${path && '.'}${name}`;
-    return checkEmbeddedObjects(property ?? additionalPropertiesOf(schema), item, here, check);
+    const itemPath = property === undefined ? `${path}[${name}]` : `${path}${path && '.'}${name}`;
+    return checkEmbeddedObjects(property ?? additionalPropertiesOf(schema), item, itemPath, check);
   });
   return isEmbedded(schema) ? [...check(value, path), ...nestedErrors] : nestedErrors;
 }
@@ -77,7 +77,7 @@ function* objectErrors(object: JsonObject, path: string): Iterable<FieldError> {
     );
   if (kind) yield* kindErrors(`${path}.kind`, String(kind));
   const metadata = new Cursor(metadataOf(object), metadataType).reportedAt(`${path}.metadata`);
-  metadata.ifSet('namespace')?.format(dnsLabel);
+  metadata.ifSet('namespace')?.checkFormat(dnsLabel);
   checkMetadata(metadata, pathSegment);
   yield* metadata.errors;
 }

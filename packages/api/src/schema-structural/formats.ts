@@ -7,7 +7,7 @@ import { isIP, parseCidr, standardCidr, standardIp } from '../values/ip.js';
  * only documentation.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
  */
-const formats: Readonly<Record<string, (text: string) => boolean>> = {
+const validatorsByFormat: Readonly<Record<string, (text: string) => boolean>> = {
   datetime: (text) =>
     isDate(text.slice(0, 10)) &&
     /^t([01]\d|2[0-3])(:[0-5]\d){2}(.\d+)?(z|[+-]\d\d:\d\d)$/i.test(text.slice(10)),
@@ -44,7 +44,7 @@ const formats: Readonly<Record<string, (text: string) => boolean>> = {
 };
 
 /** Dashes in a format's name are ignored, so `date-time` equals `datetime`. */
-const validatorOf = (format: string) => getField(formats, format.replaceAll('-', ''));
+const validatorOf = (format: string) => getField(validatorsByFormat, format.replaceAll('-', ''));
 
 export function isKnownFormat(format: string): boolean {
   return validatorOf(format) !== undefined;

@@ -1,5 +1,5 @@
 import type { FieldError } from '../contract.js';
-import { equalityText, isObject } from '../json/json.js';
+import { canonicalKey, isObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { additionalPropertiesOf, itemsOf, listKeyOf, propertyOf, type Schema } from './model.js';
 
@@ -12,7 +12,7 @@ export function listTypeErrors(schema: Schema, value: unknown, path: string): Fi
     const items = itemsOf(schema);
     const nestedErrors =
       items === undefined ? [] : value.flatMap((item, at) => listTypeErrors(items, item, `${path}[${at}]`));
-    return [...duplicates(schema, value, path), ...nestedErrors];
+    return [...duplicateErrors(schema, value, path), ...nestedErrors];
   }
   if (!isObject(value)) return [];
   const mapValueSchema = additionalPropertiesOf(schema);
@@ -23,7 +23,7 @@ export function listTypeErrors(schema: Schema, value: unknown, path: string): Fi
   });
 }
 
-function duplicates(schema: Schema, list: readonly unknown[], path: string): FieldError[] {
+function duplicateErrors(schema: Schema, list: readonly unknown[], path: string): FieldError[] {
   const type = schema['x-kubernetes-list-type'];
   if (type !== 'set' && type !== 'map') return [];
   const nonObjectIndex = type === 'map' ? list.findIndex((item) => item !== null && !isObject(item)) : -1;
@@ -39,7 +39,7 @@ function duplicates(schema: Schema, list: readonly unknown[], path: string): Fie
   return list.flatMap((item, at) => {
     const key = type === 'map' ? (isObject(item) ? listKeyOf(schema, item) : undefined) : item;
     if (key === undefined) return [];
-    const keyText = equalityText(key);
+    const keyText = canonicalKey(key);
     const timesSeen = countsByKey.get(keyText) ?? 0;
     countsByKey.set(keyText, timesSeen + 1);
     // Each duplicate is reported once, at its second occurrence.

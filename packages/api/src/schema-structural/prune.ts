@@ -14,9 +14,9 @@ const metadataType = { is: 'object', name: 'io.k8s.apimachinery.pkg.apis.meta.v1
  * objects (x-kubernetes-embedded-resource).
  */
 export function prune(schema: Schema, value: unknown, isResource: boolean): string[] {
-  const dropped: string[] = [];
-  pruneValue(schema, value, '', isResource, dropped);
-  return dropped.sort();
+  const droppedPaths: string[] = [];
+  pruneValue(schema, value, '', isResource, droppedPaths);
+  return droppedPaths.sort();
 }
 
 function pruneValue(
@@ -24,15 +24,15 @@ function pruneValue(
   value: unknown,
   path: string,
   isResource: boolean,
-  dropped: string[],
+  droppedPaths: string[],
   inheritsPreserveUnknown = false,
 ): void {
   const keepsUnknown = inheritsPreserveUnknown || preservesUnknown(schema);
   if (Array.isArray(value)) {
     const items = itemsOf(schema) ?? {};
     for (const [at, item] of value.entries())
-      pruneValue(items, item, `${path}[${at}]`, isEmbedded(items), dropped, keepsUnknown);
-  } else if (isObject(value)) pruneObject(schema, value, path, isResource, dropped, keepsUnknown);
+      pruneValue(items, item, `${path}[${at}]`, isEmbedded(items), droppedPaths, keepsUnknown);
+  } else if (isObject(value)) pruneObject(schema, value, path, isResource, droppedPaths, keepsUnknown);
 }
 
 /** `keepsUnknown` preserves unknown fields, but not below the properties that the schema describes. */
@@ -41,31 +41,31 @@ function pruneObject(
   object: JsonObject,
   path: string,
   isResource: boolean,
-  dropped: string[],
+  droppedPaths: string[],
   keepsUnknown: boolean,
 ): void {
   const mapValueSchema = additionalPropertiesOf(schema);
   for (const [name, value] of Object.entries(object)) {
     const fieldPath = path === '' ? name : `${path}.${name}`;
     if (isResource && resourceFields.has(name)) {
-      if (name === 'metadata') pruneTyped(metadataType, value, fieldPath, dropped);
+      if (name === 'metadata') pruneTyped(metadataType, value, fieldPath, droppedPaths);
       if (name === 'metadata' && path !== '' && isObject(value)) normalize(metadataType.name, value);
       continue;
     }
     const fieldSchema = propertyOf(schema, name) ?? mapValueSchema;
     if (fieldSchema !== undefined)
-      pruneValue(fieldSchema, value, fieldPath, isEmbedded(fieldSchema), dropped, fieldSchema === mapValueSchema && keepsUnknown);
+      pruneValue(fieldSchema, value, fieldPath, isEmbedded(fieldSchema), droppedPaths, fieldSchema === mapValueSchema && keepsUnknown);
     else if (!keepsUnknown && schema.additionalProperties === undefined) {
       delete object[name];
-      dropped.push(fieldPath);
+      droppedPaths.push(fieldPath);
     }
   }
 }
 
 /** Removes fields that a built-in type does not have. Values of a wrong type stay as they are. */
-function pruneTyped(type: FieldType, value: unknown, path: string, dropped: string[]): void {
+function pruneTyped(type: FieldType, value: unknown, path: string, droppedPaths: string[]): void {
   if (type.is === 'list' && Array.isArray(value)) {
-    for (const [at, item] of value.entries()) pruneTyped(type.of, item, `${path}[${at}]`, dropped);
+    for (const [at, item] of value.entries()) pruneTyped(type.of, item, `${path}[${at}]`, droppedPaths);
     return;
   }
   if (type.is !== 'object' || !isObject(value)) return;
@@ -73,10 +73,10 @@ function pruneTyped(type: FieldType, value: unknown, path: string, dropped: stri
   for (const [name, fieldValue] of Object.entries(value)) {
     const fieldPath = `${path}.${name}`;
     const field = fields.get(name);
-    if (field !== undefined) pruneTyped(field.type, fieldValue, fieldPath, dropped);
+    if (field !== undefined) pruneTyped(field.type, fieldValue, fieldPath, droppedPaths);
     else {
       delete value[name];
-      dropped.push(fieldPath);
+      droppedPaths.push(fieldPath);
     }
   }
 }

@@ -1,5 +1,5 @@
 import type { FieldError } from '../contract.js';
-import { goFloat } from '../go/scalars.js';
+import { formatGoFloat } from '../go/scalars.js';
 import { jsonText } from '../json/exact-json.js';
 import { deepEqual, isObject, type JsonObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
@@ -170,7 +170,7 @@ function checkString(schema: Schema, text: string, path: string, { errors }: Res
 
 function checkNumber(schema: Schema, value: number | bigint, path: string, { errors }: Result): void {
   const { multipleOf, maximum, minimum, exclusiveMaximum = false, exclusiveMinimum = false } = schema;
-  const formatLimit = (limit: number) => (jsonTypeOf(value) === 'integer' ? limit : goFloat(limit));
+  const formatLimit = (limit: number) => (jsonTypeOf(value) === 'integer' ? limit : formatGoFloat(limit));
   if (multipleOf !== undefined && !isMultiple(Number(value), multipleOf))
     errors.push(invalid(path, value, `should be a multiple of ${formatLimit(multipleOf)}`));
   if (minimum !== undefined && (exclusiveMinimum ? value <= minimum : value < minimum))

@@ -1,4 +1,4 @@
-import { goQuoted } from '../go/scalars.js';
+import { goQuote } from '../go/scalars.js';
 import { statusErrors } from '../status-errors.js';
 import { labelValue, qualifiedName } from '../validate/formats.js';
 import { int64Of, matchesAll, type Requirement } from './selectors.js';
@@ -53,9 +53,9 @@ export function parseLabelSelector(text: string): Requirement[] {
     if (separator.type === 'end') return requirements;
     if (separator.type !== ',')
       throw statusErrors.badRequest(`${foundText(separator)}, expected: ',' or 'end of string'`);
-    const following = parser.peek();
-    if (following.type !== 'identifier' && following.type !== '!')
-      throw statusErrors.badRequest(`${foundText(following)}, expected: identifier after ','`);
+    const tokenAfterComma = parser.peek();
+    if (tokenAfterComma.type !== 'identifier' && tokenAfterComma.type !== '!')
+      throw statusErrors.badRequest(`${foundText(tokenAfterComma)}, expected: identifier after ','`);
   }
 }
 
@@ -142,12 +142,12 @@ class Parser {
 function assertKey(key: string): void {
   const detail = qualifiedName(key).join('; ');
   if (detail === '') return;
-  throw parseError(`<nil>: Invalid value: ${goQuoted(key)}: ${detail}`);
+  throw parseError(`<nil>: Invalid value: ${goQuote(key)}: ${detail}`);
 }
 
 function assertValues(key: string, operator: Requirement['operator'], values: readonly string[]): void {
   const errors = values.toSorted().flatMap((value, at) => {
-    const invalid = `Invalid value: ${goQuoted(value)}`;
+    const invalid = `Invalid value: ${goQuote(value)}`;
     const detail = labelValue(value).join('; ');
     return [
       ...((operator === 'Gt' || operator === 'Lt') && int64Of(value) === undefined

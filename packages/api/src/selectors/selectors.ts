@@ -43,13 +43,13 @@ export function requirementsOf(selector: SelectorLike | undefined | null): Requi
 
 /** Formats a selector like in a query: `a=b,c in (d,e),!f`. */
 export function labelSelectorText({ matchLabels = {}, matchExpressions = [] }: SelectorLike): string {
-  const equal = Object.entries(matchLabels).map(([key, value]) => `${key}=${String(value)}`);
+  const equalityTerms = Object.entries(matchLabels).map(([key, value]) => `${key}=${String(value)}`);
   const setBasedTerms = matchExpressions.map(({ key, operator, values = [] }) => {
     if (operator === 'Exists') return key;
     if (operator === 'DoesNotExist') return `!${key}`;
     return `${key} ${operator === 'In' ? 'in' : 'notin'} (${[...values].sort().join(',')})`;
   });
-  return [...equal, ...setBasedTerms].sort(compareTermKeys).join(',');
+  return [...equalityTerms, ...setBasedTerms].sort(compareTermKeys).join(',');
 }
 
 function compareTermKeys(a: string, b: string): number {

@@ -8,7 +8,7 @@ export interface HostPort {
   readonly port: number;
 }
 
-const everyAddress = '0.0.0.0';
+const wildcardAddress = '0.0.0.0';
 const none: readonly never[] = [];
 
 /** Returns the host ports of a pod's containers and sidecars. */
@@ -20,7 +20,7 @@ export function hostPortsOf(pod: Pod): readonly HostPort[] {
     for (const { hostPort = 0, hostIP = '', protocol = 'TCP' } of container.ports ?? []) {
       if (hostPort <= 0) continue;
       hostPorts ??= [];
-      hostPorts.push({ ip: hostIP === '' || hostIP === '::' ? everyAddress : hostIP, protocol, port: hostPort });
+      hostPorts.push({ ip: hostIP === '' || hostIP === '::' ? wildcardAddress : hostIP, protocol, port: hostPort });
     }
   }
   return hostPorts ?? none;
@@ -35,6 +35,6 @@ function overlaps(a: HostPort, b: HostPort): boolean {
   return (
     a.port === b.port &&
     a.protocol === b.protocol &&
-    (a.ip === b.ip || a.ip === everyAddress || b.ip === everyAddress)
+    (a.ip === b.ip || a.ip === wildcardAddress || b.ip === wildcardAddress)
   );
 }

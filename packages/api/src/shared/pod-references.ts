@@ -45,7 +45,7 @@ export function referencedObjects({ metadata, spec }: Pod): string[] {
 }
 
 /** Returns the first resource type that the pod refers to, such as `secrets`. */
-export function firstReference(pod: Pod): string | undefined {
+export function firstReferencedResource(pod: Pod): string | undefined {
   const resources = referencedObjects(pod).map((reference) => reference.split('/')[0]);
   const volumeResources = (pod.spec?.volumes ?? []).map(
     ({ csi, glusterfs, persistentVolumeClaim, ephemeral, projected }) =>

@@ -7,11 +7,11 @@ import { oldestVersion } from '../version.js';
  * and is written only above 1.34.
  */
 
-const format = 2;
+const latestFormat = 2;
 
 export function storeRecord(minor: number): string {
   return minor > oldestVersion.minor
-    ? encodeDocument(format, { kubernetesMinor: minor })
+    ? encodeDocument(latestFormat, { kubernetesMinor: minor })
     : encodeDocument(1, {});
 }
 
@@ -21,7 +21,7 @@ export function storeRecord(minor: number): string {
  */
 export function minorInRecord(storeName: string, value: Uint8Array | undefined): number {
   try {
-    const minor = value && decodeDocument(storeName, value, format).kubernetesMinor;
+    const minor = value && decodeDocument(storeName, value, latestFormat).kubernetesMinor;
     return typeof minor === 'number' ? minor : oldestVersion.minor;
   } catch (error) {
     // A corrupt record must not stop the cluster, so the oldest supported version is assumed.

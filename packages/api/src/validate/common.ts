@@ -13,7 +13,7 @@ const nameFormats = { subdomain: dnsSubdomain, label: dnsLabel, dns1035: dns1035
 export type NameRule = keyof typeof nameFormats;
 
 /** Runs a check on a value that is not part of a built-in object. */
-export function errorsAt<T>(
+export function collectErrors<T>(
   field: string,
   value: T | undefined,
   check: (cursor: Cursor<T>) => void,
@@ -37,16 +37,16 @@ export function labelErrors(
   labels: Readonly<Record<string, string>> | undefined,
   field: string,
 ): FieldError[] {
-  return errorsAt(field, labels, checkLabels);
+  return collectErrors(field, labels, checkLabels);
 }
 
 export function annotationErrors(
   annotations: Readonly<Record<string, string>> | undefined,
   field = 'metadata.annotations',
 ): FieldError[] {
-  return errorsAt(field, annotations, checkAnnotations);
+  return collectErrors(field, annotations, checkAnnotations);
 }
 
 export function immutableErrors(field: string, value: unknown, old: unknown): FieldError[] {
-  return errorsAt(field, value, (cursor) => cursor.immutable(old));
+  return collectErrors(field, value, (cursor) => cursor.immutable(old));
 }

@@ -1,5 +1,5 @@
 import type { FieldError } from '../contract.js';
-import { goValue, unsetGoValue } from '../go/values.js';
+import { toGoValue, unsetGoValue } from '../go/values.js';
 import { deepEqual } from '../json/json.js';
 import { rulesOf } from '../rules/index.js';
 import { type FieldType, objectType } from '../schema.js';
@@ -93,7 +93,7 @@ export class Cursor<T> {
     const outer = this.#parent === undefined ? undefined : this.#parent.#type();
     if (this.value === undefined && outer?.is === 'object')
       return unsetGoValue(outer.name, String(this.#pathSegment));
-    return goValue(this.#type(), this.value);
+    return toGoValue(this.#type(), this.value);
   }
 
   #type(): FieldType | undefined {
@@ -128,7 +128,7 @@ export class Cursor<T> {
   }
 
   /** Returns the items of the list in a field. */
-  each<K extends keyof T & string>(name: K): readonly Cursor<Item<Present<T, K>>>[] {
+  itemsAt<K extends keyof T & string>(name: K): readonly Cursor<Item<Present<T, K>>>[] {
     return this.ifSet(name)?.items() ?? none;
   }
 
@@ -146,7 +146,7 @@ export class Cursor<T> {
   }
 
   /** Returns a cursor with the same path and another value. */
-  holding<V>(value: V | undefined): Cursor<V> {
+  withValue<V>(value: V | undefined): Cursor<V> {
     const copy = new Cursor(value, this.#pathSegment, this.#parent, this.errors);
     copy.#pathOverride = this.#pathOverride;
     copy.#cluster = this.#cluster;
@@ -155,7 +155,7 @@ export class Cursor<T> {
 
   /** Returns a cursor for the same value that reports its errors at the path of `base`, plus a suffix. */
   reportedAt(base: Cursor<unknown> | string, suffix = ''): Cursor<T> {
-    const copy = this.holding(this.value);
+    const copy = this.withValue(this.value);
     copy.#pathOverride = typeof base === 'string' ? { base: undefined, suffix: base } : { base, suffix };
     return copy;
   }
@@ -207,22 +207,22 @@ export class Cursor<T> {
    * Checks the string against a format. Returns whether the value is valid, as do oneOf(), unique(),
    * maxItems() and maxBytes().
    */
-  format(format: Format): boolean {
+  checkFormat(format: Format): boolean {
     const details = format(this.text);
     for (const detail of details) this.invalid(detail, this.text);
     return details.length === 0;
   }
 
   /** Checks that the value is in `supported`, which defaults to the field's enum values in `rules/`. */
-  oneOf(supported = this.#enum()): boolean {
+  oneOf(supported = this.#enumValues()): boolean {
     if (supported.includes(this.text)) return true;
     this.unsupported(supported);
     return false;
   }
 
-  #enum(): readonly string[] {
+  #enumValues(): readonly string[] {
     const parent = this.#parent;
-    if (parent !== undefined && typeof this.#pathSegment === 'number') return parent.#enum();
+    if (parent !== undefined && typeof this.#pathSegment === 'number') return parent.#enumValues();
     const outer = parent === undefined ? undefined : parent.#type();
     const values = outer?.is === 'object' ? rulesOf(outer.name).enums[this.#pathSegment] : undefined;
     if (values === undefined) throw new Error(`rules/ has no enum for ${this.path}`);

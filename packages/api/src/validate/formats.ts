@@ -3,7 +3,7 @@ export type Format = (text: string) => string[];
 
 const labelForm = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 const subdomainForm = `${labelForm}(\\.${labelForm})*`;
-const endsText = 'and must start and end with an alphanumeric character';
+const alphanumericEndsText = 'and must start and end with an alphanumeric character';
 
 /** A format that a regular expression defines. The message has the rule, the examples and the expression. */
 export function regexFormat(
@@ -12,11 +12,11 @@ export function regexFormat(
   examples: readonly string[],
   lengthMax = Number.POSITIVE_INFINITY,
 ): Format {
-  const form = new RegExp(`^(?:${pattern})$`);
+  const regex = new RegExp(`^(?:${pattern})$`);
   const listed = examples.map((example) => `'${example}', `).join(' or ');
   const message = `${rule} (${listed === '' ? '' : `e.g. ${listed}`}regex used for validation is '${pattern}')`;
   return (text) => {
-    const matches = form.test(text);
+    const matches = regex.test(text);
     const details =
       (matches ? text.length : Buffer.byteLength(text)) > lengthMax ? [tooLongText(lengthMax)] : [];
     if (!matches) details.push(message);
@@ -32,22 +32,22 @@ export const anyText: Format = () => [];
 
 export const dnsSubdomain = regexFormat(
   subdomainForm,
-  `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', ${endsText}`,
+  `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', ${alphanumericEndsText}`,
   ['example.com'],
   253,
 );
 
 const undottedLabel = regexFormat(
   labelForm,
-  `a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', ${endsText}`,
+  `a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', ${alphanumericEndsText}`,
   ['my-name', '123-abc'],
   63,
 );
-const dottedLabels = new RegExp(`^${subdomainForm}$`);
+const subdomainRegex = new RegExp(`^${subdomainForm}$`);
 
 export const dnsLabel: Format = (text) => {
   const details = undottedLabel(text);
-  if (details.length === 0 || !text.includes('.') || !dottedLabels.test(text)) return details;
+  if (details.length === 0 || !text.includes('.') || !subdomainRegex.test(text)) return details;
   return [...details.slice(0, -1), 'must not contain dots'];
 };
 
@@ -70,7 +70,7 @@ export const wildcardDomain = regexFormat(
 /** A DNS search domain, which may contain underscores (KEP-4427). */
 export const searchDomain = regexFormat(
   '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\\._?[a-z0-9]([-_a-z0-9]*[a-z0-9])?)*',
-  `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', ${endsText}`,
+  `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', ${alphanumericEndsText}`,
   ['example.com'],
   253,
 );
@@ -81,7 +81,7 @@ export const pathSegment: Format = (name) => {
 };
 
 const nameForm = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]';
-const nameText = `consist of alphanumeric characters, '-', '_' or '.', ${endsText}`;
+const nameText = `consist of alphanumeric characters, '-', '_' or '.', ${alphanumericEndsText}`;
 const namePart = regexFormat(nameForm, `must ${nameText}`, ['MyName', 'my.name', '123-abc'], 63);
 
 export const labelValue = regexFormat(
@@ -133,7 +133,7 @@ const portNameRules: readonly (readonly [RegExp, string])[] = [
 
 /** IANA_SVC_NAME of RFC 6335, in lower case. */
 export const portName: Format = (name) =>
-  portNameRules.filter(([form]) => !form.test(name)).map(([, detail]) => detail);
+  portNameRules.filter(([regex]) => !regex.test(name)).map(([, detail]) => detail);
 
 export const withoutBacksteps: Format = (path) =>
   /(^|\/)\.\.(\/|$)/.test(path) ? ["must not contain '..'"] : [];

@@ -64,7 +64,7 @@ function builtInErrors(
   const metadata = new Cursor(object.metadata, metadataType, undefined, root.errors).reportedAt('metadata');
   checkMetadata(metadata, validator.nameFormatOf?.(root) ?? validator.nameFormat ?? dnsSubdomain);
   if (validator.strictFinalizers)
-    for (const name of metadata.each('finalizers')) name.format(qualifiedFinalizer);
+    for (const name of metadata.itemsAt('finalizers')) name.checkFormat(qualifiedFinalizer);
   if (old === undefined) validator.check?.(root, undefined);
   else if (subresource === 'status') validator.status?.(root, stored(old));
   else if (subresource !== '' && validator.subresource) validator.subresource(root, stored(old), subresource);

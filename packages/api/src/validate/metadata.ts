@@ -9,8 +9,8 @@ const annotationsBytesMax = 256 * 1024;
 const builtInFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion'];
 
 export function checkMetadata(metadata: Cursor<ObjectMeta>, nameFormat: Format): void {
-  metadata.ifSet('generateName')?.format(asPrefix(nameFormat));
-  metadata.need('name', 'name or generateName is required')?.format(nameFormat);
+  metadata.ifSet('generateName')?.checkFormat(asPrefix(nameFormat));
+  metadata.need('name', 'name or generateName is required')?.checkFormat(nameFormat);
   metadata.nonNegative('generation');
   checkLabelsAndAnnotations(metadata);
   metadata.ifSet('ownerReferences')?.check(checkOwners);
@@ -63,7 +63,7 @@ function checkOwners(owners: Cursor<OwnerReference[]>): void {
 
 function checkFinalizers(finalizers: Cursor<string[]>): void {
   const names = finalizers.value ?? [];
-  for (const name of names) finalizers.holding(name).format(qualifiedName);
+  for (const name of names) finalizers.withValue(name).checkFormat(qualifiedName);
   if (names.includes('orphan') && names.includes('foregroundDeletion'))
     finalizers.invalid('finalizer orphan and foregroundDeletion cannot be both set');
 }
@@ -86,11 +86,11 @@ export function checkConditions(conditions: Cursor<Condition[]>): void {
   const types = new Set();
   for (const condition of conditions.items()) {
     condition.at('type').unique(types);
-    condition.at('type').format(qualifiedName);
+    condition.at('type').checkFormat(qualifiedName);
     condition.at('status').oneOf(conditionStatuses);
     condition.at('observedGeneration').atLeast(0, 'must be greater than or equal to zero');
     condition.need('lastTransitionTime');
-    condition.need('reason')?.format(reasonFormat);
+    condition.need('reason')?.checkFormat(reasonFormat);
     condition.at('reason').maxBytes(1024);
     condition.at('message').maxBytes(32 * 1024);
   }

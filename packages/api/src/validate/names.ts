@@ -9,8 +9,8 @@ export function checkDomainPath(name: Cursor<string>): void {
   if (name.text === '') name.required();
   else if (domain === undefined) name.invalid('must be a domain-prefixed path (such as "acme.io/foo")');
   else {
-    name.holding(domain).format(dnsSubdomain);
-    name.holding(path).format(urlPath);
+    name.withValue(domain).checkFormat(dnsSubdomain);
+    name.withValue(path).checkFormat(urlPath);
   }
 }
 
@@ -18,7 +18,7 @@ export function checkDomainPath(name: Cursor<string>): void {
 export function checkDriverName(name: Cursor<string>): void {
   if (name.text === '') name.required();
   name.maxBytes(63);
-  name.format(inAnyCase(dnsSubdomain));
+  name.checkFormat(inAnyCase(dnsSubdomain));
 }
 
 /**
@@ -31,5 +31,5 @@ export function checkWildcard(list: Cursor<string[]>, itemsName: string): boolea
   return hasWildcard;
 }
 
-export const groupVersion: Format = (text) =>
+export const groupVersionFormat: Format = (text) =>
   text.split('/').length > 2 ? [`unexpected GroupVersion string: ${text}`] : [];

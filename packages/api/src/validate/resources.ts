@@ -78,29 +78,29 @@ export const nonNegativeAmount: Format = (amount) =>
 export const positiveAmount: Format = (amount) => (nanosOf(amount) > 0n ? [] : ['must be greater than zero']);
 
 export function checkAmount(name: string, amount: Cursor<string>): void {
-  amount.format(nonNegativeAmount);
+  amount.checkFormat(nonNegativeAmount);
   if ((objectCountResources.includes(name) || isExtended(name)) && isFractional(amount.text))
     amount.invalid('must be an integer');
 }
 
 export function checkRequirements(
   resources: Cursor<ResourceRequirements>,
-  checkName: (name: Cursor<string>) => void = (name) => name.format(containerResourceFormat),
+  checkName: (name: Cursor<string>) => void = (name) => name.checkFormat(containerResourceFormat),
 ): void {
-  let [hasHugePages, hasCompute] = [false, false];
+  let [hasHugePages, hasCpuOrMemory] = [false, false];
   for (const list of ['limits', 'requests'] as const)
     for (const [name, amount] of resources.at(list).entries()) {
       checkName(name);
       checkAmount(name.text, amount);
       if (list === 'requests') checkRequest(resources, name.text, amount.text);
-      hasCompute ||= name.text === 'cpu' || name.text === 'memory';
+      hasCpuOrMemory ||= name.text === 'cpu' || name.text === 'memory';
       if (!isHugePage(name.text)) continue;
       hasHugePages = true;
       const pageSize = nanosOf(name.text.slice('hugepages-'.length));
       if (pageSize <= 0n || nanosOf(amount.text) % pageSize !== 0n)
         amount.invalid(`${amount.text} is not positive integer multiple of ${name.text}`);
     }
-  if (hasHugePages && !hasCompute) resources.forbidden('HugePages require cpu or memory');
+  if (hasHugePages && !hasCpuOrMemory) resources.forbidden('HugePages require cpu or memory');
 }
 
 function checkRequest(resources: Cursor<ResourceRequirements>, name: string, request: string): void {

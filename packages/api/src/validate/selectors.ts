@@ -14,10 +14,10 @@ export const notAnOperator = 'not a valid selector operator';
 export function checkSelector(selector: Cursor<LabelSelector>): boolean {
   return selector.passes(() => {
     selector.ifSet('matchLabels')?.check(checkLabels);
-    for (const requirement of selector.each('matchExpressions')) {
+    for (const requirement of selector.itemsAt('matchExpressions')) {
       checkOperator(requirement);
-      requirement.at('key').format(qualifiedName);
-      for (const value of requirement.each('values')) value.format(labelValue);
+      requirement.at('key').checkFormat(qualifiedName);
+      for (const value of requirement.itemsAt('values')) value.checkFormat(labelValue);
     }
   });
 }
@@ -35,25 +35,25 @@ export function checkOperator(requirement: Cursor<LabelSelectorRequirement>): vo
 
 export function checkNodeSelector(selector: Cursor<NodeSelector>): void {
   selector.need('nodeSelectorTerms', 'must have at least one node selector term');
-  for (const term of selector.each('nodeSelectorTerms')) checkNodeTerm(term, labelValue);
+  for (const term of selector.itemsAt('nodeSelectorTerms')) checkNodeTerm(term, labelValue);
 }
 
 export function checkNodeTerm(term: Cursor<NodeSelectorTerm>, valueFormat: Format): void {
-  for (const requirement of term.each('matchExpressions')) {
+  for (const requirement of term.itemsAt('matchExpressions')) {
     const values = requirement.at('values');
     if (!['Gt', 'Lt'].includes(requirement.at('operator').text)) checkOperator(requirement);
     else if (values.length !== 1)
       values.required("must be specified single value when `operator` is 'Lt' or 'Gt'");
-    requirement.at('key').format(qualifiedName);
-    for (const value of values.items()) value.format(valueFormat);
+    requirement.at('key').checkFormat(qualifiedName);
+    for (const value of values.items()) value.checkFormat(valueFormat);
   }
-  for (const requirement of term.each('matchFields')) {
+  for (const requirement of term.itemsAt('matchFields')) {
     const [operator, values] = [requirement.at('operator'), requirement.at('values')];
     if (!['In', 'NotIn'].includes(operator.text)) operator.invalid(notAnOperator);
     else if (values.length !== 1)
       values.required("must be only one value when `operator` is 'In' or 'NotIn' for node field selector");
     if (requirement.fields.key !== 'metadata.name')
       requirement.at('key').invalid('not a valid field selector key');
-    else for (const value of values.items()) value.format(dnsSubdomain);
+    else for (const value of values.items()) value.checkFormat(dnsSubdomain);
   }
 }

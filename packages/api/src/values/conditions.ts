@@ -17,13 +17,13 @@ export function withCondition<T extends ConditionLike>(
   newCondition: T,
   nowMs: number,
 ): T[] {
-  const existing = (conditions ?? []).find((condition) => condition.type === newCondition.type);
+  const oldCondition = (conditions ?? []).find((condition) => condition.type === newCondition.type);
   const lastTransitionTime =
-    existing?.status === newCondition.status
-      ? (existing?.lastTransitionTime ?? timestamp(nowMs))
+    oldCondition?.status === newCondition.status
+      ? (oldCondition?.lastTransitionTime ?? timestamp(nowMs))
       : timestamp(nowMs);
-  const mergedCondition = { ...existing, ...newCondition, lastTransitionTime };
-  return existing === undefined
+  const mergedCondition = { ...oldCondition, ...newCondition, lastTransitionTime };
+  return oldCondition === undefined
     ? [...(conditions ?? []), mergedCondition]
     : (conditions ?? []).map((condition) => (condition.type === newCondition.type ? mergedCondition : condition));
 }
@@ -33,11 +33,11 @@ export function withCondition<T extends ConditionLike>(
  * condition last; without that directive, the merge would put the condition first.
  */
 export function conditionPatch<T extends ConditionLike>(
-  existing: readonly T[] | undefined,
+  oldConditions: readonly T[] | undefined,
   newCondition: T,
   nowMs: number,
 ) {
-  const newConditions = withCondition(existing, newCondition, nowMs);
+  const newConditions = withCondition(oldConditions, newCondition, nowMs);
   return {
     conditions: newConditions.filter(({ type }) => type === newCondition.type),
     '$setElementOrder/conditions': newConditions.map(({ type }) => ({ type })),

@@ -31,10 +31,10 @@ function isIpv6(text: string): boolean {
   const tail = trailingGroups.at(-1) ?? '';
   const mapped = tail.includes('.');
   if (mapped && !ipv4.test(tail)) return false;
-  const hex = groups.flat().slice(0, mapped ? -1 : undefined);
-  const groupCount = hex.length + (mapped ? 2 : 0);
+  const hexGroups = groups.flat().slice(0, mapped ? -1 : undefined);
+  const groupCount = hexGroups.length + (mapped ? 2 : 0);
   const whole = halves.length === 1 ? groupCount === 8 : groupCount <= 7;
-  return whole && hex.every((group) => /^[0-9a-fA-F]{1,4}$/.test(group));
+  return whole && hexGroups.every((group) => /^[0-9a-fA-F]{1,4}$/.test(group));
 }
 
 export function parseIp(text: string): IpAddress | undefined {

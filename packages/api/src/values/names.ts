@@ -1,23 +1,23 @@
 // Generates names and hashes, and formats ages and timestamps, for API objects.
 
-import { equalityText } from '../json/json.js';
+import { canonicalKey } from '../json/json.js';
 
 /** Characters of generated names. There are no vowels, so that no words appear (apimachinery util/rand). */
 const alphabet = 'bcdfghjklmnpqrstvwxz2456789';
-const generatedLength = 5;
+const suffixLength = 5;
 const generatedNameMax = 63;
 
 /** Appends random characters to a prefix: `web-` -> `web-x7k2p`. */
 export function generateName(prefix: string, random: { int(maxExclusive: number): number }): string {
-  let name = prefix.slice(0, generatedNameMax - generatedLength);
-  for (let added = 0; added < generatedLength; added += 1) name += alphabet[random.int(alphabet.length)];
+  let name = prefix.slice(0, generatedNameMax - suffixLength);
+  for (let added = 0; added < suffixLength; added += 1) name += alphabet[random.int(alphabet.length)];
   return name;
 }
 
 /** A short stable hash of a value: FNV-1a over its JSON with sorted keys, in characters that labels allow. */
 export function stableHash(value: unknown, collisionCount = 0): string {
   let hash = 0x811c9dc5;
-  for (const byte of new TextEncoder().encode(`${equalityText(value)}#${collisionCount}`)) {
+  for (const byte of new TextEncoder().encode(`${canonicalKey(value)}#${collisionCount}`)) {
     hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
   }
   return [...String(hash)].map((digit) => alphabet[(digit.charCodeAt(0) - 48) * 2 + 1]).join('');

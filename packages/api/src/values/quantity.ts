@@ -6,13 +6,13 @@ export interface Quantity {
   readonly text: string;
 }
 
-const form = /^([+-]?)(\d*(?:\.\d*)?)(?:(n|u|m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)|[eE]([+-]?0*\d{1,2}))?$/;
+const quantityPattern = /^([+-]?)(\d*(?:\.\d*)?)(?:(n|u|m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)|[eE]([+-]?0*\d{1,2}))?$/;
 /** Longer texts are rejected. */
 const textLengthMax = 64;
 const nano = 1_000_000_000n;
 /** Larger amounts with a binary suffix are reduced to 2^63 - 1 units. */
 const nanosMax = (2n ** 63n - 1n) * nano;
-const decimal: Readonly<Record<string, number>> = {
+const decimalExponents: Readonly<Record<string, number>> = {
   n: -9,
   u: -6,
   m: -3,
@@ -42,7 +42,7 @@ export function parseQuantity(input: string): Quantity | undefined {
 }
 
 function parseUncached(input: string): Quantity | undefined {
-  const match = input.length <= textLengthMax ? form.exec(input) : null;
+  const match = input.length <= textLengthMax ? quantityPattern.exec(input) : null;
   if (match === null) return undefined;
   const [, sign, digits = '0', suffix = '', exponent] = match;
   const [whole = '0', fraction = ''] = digits.split('.');
@@ -52,13 +52,13 @@ function parseUncached(input: string): Quantity | undefined {
     return undefined;
   const unscaled = BigInt(`${whole === '' ? '0' : whole}${fraction}`);
   const isBinary = binarySuffixes.includes(suffix);
-  const power = (exponent === undefined ? (decimal[suffix] ?? 0) : Number(exponent)) - fraction.length + 9;
+  const power = (exponent === undefined ? (decimalExponents[suffix] ?? 0) : Number(exponent)) - fraction.length + 9;
   const multiplier = isBinary ? 1024n ** BigInt(binarySuffixes.indexOf(suffix) + 1) : 1n;
   const scaled = unscaled * multiplier;
   // Like in Kubernetes, amounts are rounded up to a billionth.
   const divisor = power < 0 ? 10n ** BigInt(-power) : 1n;
-  const exact = power >= 0 ? scaled * 10n ** BigInt(power) : (scaled + divisor - 1n) / divisor;
-  const magnitude = isBinary && exact > nanosMax ? nanosMax : exact;
+  const uncappedNanos = power >= 0 ? scaled * 10n ** BigInt(power) : (scaled + divisor - 1n) / divisor;
+  const magnitude = isBinary && uncappedNanos > nanosMax ? nanosMax : uncappedNanos;
   const nanos = sign === '-' ? -magnitude : magnitude;
   if (isBinary) return binaryQuantity(nanos);
   return { nanos, text: exponent === undefined ? decimalText(nanos) : exponentText(nanos) };
@@ -80,16 +80,16 @@ export function compareQuantities(a: string, b: string): number {
  * Amounts below 1024 and amounts that are not whole get a decimal form: `0.5Ki` ->
  * `512`, `0.1Mi` -> `104857600m`.
  */
-function binaryQuantity(exact: bigint): Quantity {
-  const isSmall = exact > -1024n * nano && exact < 1024n * nano;
-  if (isSmall || exact % nano !== 0n) return { nanos: exact, text: decimalText(exact) };
-  let value = exact / nano;
+function binaryQuantity(nanos: bigint): Quantity {
+  const isSmall = nanos > -1024n * nano && nanos < 1024n * nano;
+  if (isSmall || nanos % nano !== 0n) return { nanos: nanos, text: decimalText(nanos) };
+  let value = nanos / nano;
   let suffixIndex = -1;
   while (value % 1024n === 0n && suffixIndex < binarySuffixes.length - 1) {
     value /= 1024n;
     suffixIndex += 1;
   }
-  return { nanos: exact, text: `${value}${suffixIndex < 0 ? '' : binarySuffixes[suffixIndex]}` };
+  return { nanos: nanos, text: `${value}${suffixIndex < 0 ? '' : binarySuffixes[suffixIndex]}` };
 }
 
 /** Formats with an exponent that is a multiple of three: `12e6`. */
@@ -131,8 +131,8 @@ export function subtractQuantities(a: string, b: string): string {
 function addSigned(a: string, b: string, sign: bigint): string {
   const left = parseQuantity(a)?.nanos ?? 0n;
   const nanos = left + sign * (parseQuantity(b)?.nanos ?? 0n);
-  const form = left === 0n ? b : a;
-  return form.endsWith('i') ? binaryQuantity(nanos).text : decimalText(nanos);
+  const notationSource = left === 0n ? b : a;
+  return notationSource.endsWith('i') ? binaryQuantity(nanos).text : decimalText(nanos);
 }
 
 /** Rounds away from zero to a multiple of the unit: `100u` -> `1m`. */

@@ -56,10 +56,10 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
   };
   cache.set(key, { pattern: compiledPattern, size });
   cachedSize += size;
-  for (const [oldest, { size: freed }] of cache) {
+  for (const [oldest, { size: freedSize }] of cache) {
     if (cachedSize <= cachedSizeMax) break;
     cache.delete(oldest);
-    cachedSize -= freed;
+    cachedSize -= freedSize;
   }
   return compiledPattern;
 }
@@ -88,10 +88,10 @@ export function programSize(source: string): number {
   // `before` is the total size of the earlier elements.
   const groups = [{ before: 0, last: 0 }];
   let group = { before: 0, last: 0 };
-  for (const [text, least, hasMost, most] of source.matchAll(tokenPattern)) {
+  for (const [text, least, commaPart, most] of source.matchAll(tokenPattern)) {
     if (least !== undefined) {
       const copies = Number(most === undefined || most === '' ? least : most);
-      group.last = group.last * Math.max(copies, 1) + (hasMost === undefined ? 0 : copies);
+      group.last = group.last * Math.max(copies, 1) + (commaPart === undefined ? 0 : copies);
     } else if (text === '*' || text === '+' || text === '?') group.last += 1;
     else if (text.startsWith('(') && !text.endsWith(')')) {
       groups.push(group);

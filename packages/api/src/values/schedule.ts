@@ -1,5 +1,5 @@
-import { durationNanos } from '@kubelab/world/duration';
-import { goQuoted } from '../go/scalars.js';
+import { parseDurationNanos } from '@kubelab/world/duration';
+import { goQuote } from '../go/scalars.js';
 import { timeZoneError } from './time-zone.js';
 
 /** Thrown for an invalid CronJob schedule, with the same message as Kubernetes' cron parser. */
@@ -47,7 +47,7 @@ export function parseCron(schedule: string): Cron {
   if (zoneError !== undefined) throw new ScheduleError(`provided bad location ${timeZone}: ${zoneError}`);
   const text = prefix === undefined ? schedule : schedule.slice(prefix.length).trim();
   if (text.startsWith('@every ')) {
-    const nanos = durationNanos(text.slice('@every '.length));
+    const nanos = parseDurationNanos(text.slice('@every '.length));
     if (typeof nanos === 'string') throw new ScheduleError(`failed to parse duration ${text}: ${nanos}`);
     return { everyMs: Math.max(1, Number(nanos / 1_000_000_000n)) * 1_000 };
   }
@@ -84,12 +84,12 @@ function parseRange(part: string, { min, max, names = [] }: Bounds) {
   const parseValue = (word: string) =>
     names.includes(word.toLowerCase()) ? min + names.indexOf(word.toLowerCase()) : parseNumber(word);
   const [range = '', stepText, extraStep] = part.split('/');
-  const [low = '', high, extraEnd] = range.split('-');
+  const [low = '', endText, extraEnd] = range.split('-');
   const isWildcard = low === '*' || low === '?';
   const first = isWildcard ? min : parseValue(low);
   if (!isWildcard && extraEnd !== undefined) throw rangeError('too many hyphens');
-  const isOpen = isWildcard || (high === undefined && stepText !== undefined);
-  const last = isOpen ? max : parseValue(high ?? low);
+  const isOpen = isWildcard || (endText === undefined && stepText !== undefined);
+  const last = isOpen ? max : parseValue(endText ?? low);
   if (extraStep !== undefined) throw rangeError('too many slashes');
   const step = parseNumber(stepText ?? '1');
   if (first < min) throw rangeError(`beginning of range (${first}) below minimum (${min})`);
@@ -101,7 +101,7 @@ function parseRange(part: string, { min, max, names = [] }: Bounds) {
 
 function parseNumber(word: string): number {
   const parseError = (reason: string) =>
-    new ScheduleError(`failed to parse int from ${word}: strconv.Atoi: parsing ${goQuoted(word)}: ${reason}`);
+    new ScheduleError(`failed to parse int from ${word}: strconv.Atoi: parsing ${goQuote(word)}: ${reason}`);
   if (!/^[+-]?\d+$/.test(word)) throw parseError('invalid syntax');
   const value = Number(word);
   if (Math.abs(value) >= 2 ** 63) throw parseError('value out of range');

@@ -12,7 +12,7 @@ export const nodeWarner: Warner<Node> = {
   *warnings(node) {
     if (node.fields.spec?.externalID)
       yield 'spec.externalID: this field is deprecated, and is unused by Kubernetes';
-    yield* node.at('spec').each('podCIDRs').flatMap(cidrWarnings);
+    yield* node.at('spec').itemsAt('podCIDRs').flatMap(cidrWarnings);
   },
 };
 

@@ -8,14 +8,14 @@ import { topologyHintsKey, topologyModeKey } from '../validate/network/service.j
 import { formatIp, isIP, networkOf, parseCidr, standardCidr, standardIp } from '../values/ip.js';
 import type { Warner } from './contract.js';
 
-const futureText = 'will be considered invalid in a future Kubernetes release';
+const futureRejectionText = 'will be considered invalid in a future Kubernetes release';
 
 export function ipWarnings(address: Cursor<string>): string[] {
   const [text, standard] = [address.text, standardIp(address.text)];
   if (text === standard) return [];
   return isIP(text) === isIP(standard)
     ? [`${address.path}: IPv6 address "${text}" should be in RFC 5952 canonical format ("${standard}")`]
-    : [`${address.path}: non-standard IP address "${text}" ${futureText}: use "${standard}"`];
+    : [`${address.path}: non-standard IP address "${text}" ${futureRejectionText}: use "${standard}"`];
 }
 
 export function cidrWarnings(range: Cursor<string>): string[] {
@@ -29,7 +29,7 @@ export function cidrWarnings(range: Cursor<string>): string[] {
       `CIDR value "${range.text}" is ambiguous in this context (should be "${network}" or "${single}"?)`,
     );
   if (parseCidr(range.text)?.address.version !== cidr.address.version)
-    messages.push(`non-standard CIDR value "${range.text}" ${futureText}: use "${network}"`);
+    messages.push(`non-standard CIDR value "${range.text}" ${futureRejectionText}: use "${network}"`);
   if (messages.length === 0 && range.text !== network)
     messages.push(`IPv6 CIDR value "${range.text}" should be in RFC 5952 canonical format ("${network}")`);
   return messages.map((text) => `${range.path}: ${text}`);
@@ -39,7 +39,7 @@ function loadBalancerWarnings(object: Cursor<Pick<Ingress, 'status'>>): string[]
   return object
     .at('status')
     .at('loadBalancer')
-    .each('ingress')
+    .itemsAt('ingress')
     .flatMap((address) => ipWarnings(address.at('ip').reportedAt(address)));
 }
 
@@ -54,10 +54,10 @@ export const serviceWarner: Warner<Service> = {
       if (externalIPs) yield 'spec.externalIPs is ignored for headless services';
       if (sessionAffinity !== 'None') yield 'spec.SessionAffinity is ignored for headless services';
     }
-    yield* [...spec.each('clusterIPs'), ...spec.each('externalIPs'), spec.at('loadBalancerIP')].flatMap(
+    yield* [...spec.itemsAt('clusterIPs'), ...spec.itemsAt('externalIPs'), spec.at('loadBalancerIP')].flatMap(
       ipWarnings,
     );
-    yield* spec.each('loadBalancerSourceRanges').flatMap(cidrWarnings);
+    yield* spec.itemsAt('loadBalancerSourceRanges').flatMap(cidrWarnings);
     if (type === 'ExternalName' && externalIPs)
       yield 'spec.externalIPs is ignored when spec.type is "ExternalName"';
     else if (externalIPs && clusterIP !== 'None' && hasFeature(spec, 'ExternalIPsWarning'))
@@ -85,8 +85,8 @@ export const ingressWarner: Warner<Ingress> = {
 export const endpointsWarner: Warner<Endpoints> = {
   warnings: (object) =>
     object
-      .each('subsets')
-      .flatMap((subset) => [...subset.each('addresses'), ...subset.each('notReadyAddresses')])
+      .itemsAt('subsets')
+      .flatMap((subset) => [...subset.itemsAt('addresses'), ...subset.itemsAt('notReadyAddresses')])
       .flatMap((address) => ipWarnings(address.at('ip'))),
 };
 
@@ -95,8 +95,8 @@ export const sliceWarner: Warner<EndpointSlice> = {
     if (object.fields.addressType === 'FQDN')
       return old === undefined ? ['spec.addressType: FQDN endpoints are deprecated'] : [];
     return object
-      .each('endpoints')
-      .flatMap((endpoint) => endpoint.each('addresses'))
+      .itemsAt('endpoints')
+      .flatMap((endpoint) => endpoint.itemsAt('addresses'))
       .flatMap(ipWarnings);
   },
 };
@@ -105,11 +105,11 @@ export const policyWarner: Warner<NetworkPolicy> = {
   warnings(object) {
     const spec = object.at('spec');
     const peers = [
-      ...spec.each('ingress').flatMap((rule) => rule.each('from')),
-      ...spec.each('egress').flatMap((rule) => rule.each('to')),
+      ...spec.itemsAt('ingress').flatMap((rule) => rule.itemsAt('from')),
+      ...spec.itemsAt('egress').flatMap((rule) => rule.itemsAt('to')),
     ];
     return peers
-      .flatMap((peer) => [peer.at('ipBlock').at('cidr'), ...peer.at('ipBlock').each('except')])
+      .flatMap((peer) => [peer.at('ipBlock').at('cidr'), ...peer.at('ipBlock').itemsAt('except')])
       .flatMap(cidrWarnings);
   },
 };

@@ -20,9 +20,9 @@ export function labelWarnings(key: Cursor<string>, subject = `${key.text} is `):
 }
 
 export function* nodeTermWarnings(term: Cursor<NodeSelectorTerm>): Iterable<string> {
-  for (const requirement of term.each('matchExpressions')) {
+  for (const requirement of term.itemsAt('matchExpressions')) {
     yield* labelWarnings(requirement.at('key'));
-    for (const value of requirement.each('values'))
+    for (const value of requirement.itemsAt('values'))
       for (const detail of labelValue(value.text)) yield `${value.path}: ${value.text} is invalid, ${detail}`;
   }
 }

@@ -25,8 +25,8 @@ export function overlapWarnings({ name, configMap, secret, downwardAPI, projecte
   const files: VolumeFile[] = [];
   for (const source of sources) for (const file of filesOf(source)) files.push(file);
   const messages = warningsFor('Projected', files);
-  const hasEmpty = sources.some((source) => Object.keys(source).length === 0);
-  return hasEmpty ? [`volume "${name}" (Projected) has no sources provided`, ...messages] : messages;
+  const hasEmptySource = sources.some((source) => Object.keys(source).length === 0);
+  return hasEmptySource ? [`volume "${name}" (Projected) has no sources provided`, ...messages] : messages;
 }
 
 function filesOf({ configMap, secret, downwardAPI, serviceAccountToken }: VolumeProjection): VolumeFile[] {
@@ -46,8 +46,8 @@ function overlaps(files: readonly VolumeFile[]): string[] {
     innerFile.path.startsWith(path) && (innerFile.path[path.length] ?? '/') === '/';
   const messages: string[] = [];
   for (const [at, file] of files.entries())
-    for (const earlier of files.slice(0, at))
-      if (messages.length < filesMax && (contains(file, earlier) || contains(earlier, file)))
-        messages.push(`${describe(file)} with ${describe(earlier)}`);
+    for (const earlierFile of files.slice(0, at))
+      if (messages.length < filesMax && (contains(file, earlierFile) || contains(earlierFile, file)))
+        messages.push(`${describe(file)} with ${describe(earlierFile)}`);
   return messages;
 }

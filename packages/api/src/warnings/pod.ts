@@ -12,7 +12,7 @@ import { preferredTerms, requiredTerms } from '../validate/pod/scheduling.js';
 import { ipWarnings } from './network.js';
 import { labelWarnings, nodeTermWarnings } from './node-labels.js';
 import { overlapWarnings } from './overlaps.js';
-import { claimWarnings, fractionWarnings, sourceWarnings } from './storage.js';
+import { claimWarnings, fractionalByteWarnings, sourceWarnings } from './storage.js';
 
 const obsoleteAnnotations = Object.entries({
   'scheduler.alpha.kubernetes.io/critical-pod': 'v1.16+; use the "priorityClassName" field',
@@ -29,39 +29,39 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
   if (nodeSelector || affinity || topologySpreadConstraints) yield* placementWarnings(spec);
   for (const [key, text] of annotations.value === undefined ? [] : obsoleteAnnotations)
     if (annotations.ifSet(key)) yield `${annotations.at(key).path}: non-functional in ${text} instead`;
-  for (const volume of spec.each('volumes')) {
+  for (const volume of spec.itemsAt('volumes')) {
     yield* sourceWarnings(volume);
     if (volume.fields.ephemeral)
       yield* claimWarnings(volume.at('ephemeral').at('volumeClaimTemplate').at('spec'));
   }
   for (const volume of spec.fields.volumes ?? []) yield* overlapWarnings(volume);
   if (hostAliases || imagePullSecrets) yield* duplicateWarnings(spec);
-  if (spec.fields.overhead) yield* fractionWarnings(spec.at('overhead'));
+  if (spec.fields.overhead) yield* fractionalByteWarnings(spec.at('overhead'));
   if (annotations.ifSet(podSeccompKey) && !spec.fields.securityContext?.seccompProfile)
     yield `${annotations.at(podSeccompKey).path}: ${seccompText}`;
   const containers = allContainers(spec);
   for (const container of containers) {
     if (annotations.value !== undefined) yield* profileWarnings(pod, container.fields);
-    yield* fractionWarnings(container.at('resources').at('limits'));
-    yield* fractionWarnings(container.at('resources').at('requests'));
+    yield* fractionalByteWarnings(container.at('resources').at('limits'));
+    yield* fractionalByteWarnings(container.at('resources').at('requests'));
     yield* variableWarnings(container);
   }
-  const ports = containers.flatMap((container) => container.each('ports'));
+  const ports = containers.flatMap((container) => container.itemsAt('ports'));
   if (ports.length > 0) yield* portWarnings(ports);
-  const grace = spec.at('terminationGracePeriodSeconds');
-  if (grace.number < 0)
-    yield `${grace.path}: must be >= 0; negative values are invalid and will be treated as 1`;
+  const gracePeriod = spec.at('terminationGracePeriodSeconds');
+  if (gracePeriod.number < 0)
+    yield `${gracePeriod.path}: must be >= 0; negative values are invalid and will be treated as 1`;
   if (affinity) yield* podAffinityWarnings(spec.at('affinity'));
-  for (const server of spec.at('dnsConfig').each('nameservers')) yield* ipWarnings(server);
-  for (const alias of spec.each('hostAliases')) yield* ipWarnings(alias.at('ip'));
+  for (const server of spec.at('dnsConfig').itemsAt('nameservers')) yield* ipWarnings(server);
+  for (const alias of spec.itemsAt('hostAliases')) yield* ipWarnings(alias.at('ip'));
 }
 
 function* placementWarnings(spec: Cursor<PodSpec>): Iterable<string> {
   for (const [key] of spec.at('nodeSelector').entries()) yield* labelWarnings(key, '');
   const affinity = spec.at('affinity').at('nodeAffinity');
-  for (const term of affinity.at(requiredTerms).each('nodeSelectorTerms')) yield* nodeTermWarnings(term);
-  for (const term of affinity.each(preferredTerms)) yield* nodeTermWarnings(term.at('preference'));
-  for (const constraint of spec.each('topologySpreadConstraints')) {
+  for (const term of affinity.at(requiredTerms).itemsAt('nodeSelectorTerms')) yield* nodeTermWarnings(term);
+  for (const term of affinity.itemsAt(preferredTerms)) yield* nodeTermWarnings(term.at('preference'));
+  for (const constraint of spec.itemsAt('topologySpreadConstraints')) {
     yield* labelWarnings(constraint.at('topologyKey'));
     if (!constraint.fields.labelSelector) yield `${constraint.path}.${nullSelectorText}`;
   }
@@ -70,8 +70,8 @@ function* placementWarnings(spec: Cursor<PodSpec>): Iterable<string> {
 function podAffinityWarnings(affinity: Cursor<Affinity>): string[] {
   return [affinity.at('podAffinity'), affinity.at('podAntiAffinity')]
     .flatMap((rules) => [
-      ...rules.each(requiredTerms),
-      ...rules.each(preferredTerms).map((term) => term.at('podAffinityTerm')),
+      ...rules.itemsAt(requiredTerms),
+      ...rules.itemsAt(preferredTerms).map((term) => term.at('podAffinityTerm')),
     ])
     .filter(({ fields }) => fields.labelSelector === undefined)
     .map(({ path }) => `${path}.${nullSelectorText}`);
@@ -79,9 +79,9 @@ function podAffinityWarnings(affinity: Cursor<Affinity>): string[] {
 
 function* duplicateWarnings(spec: Cursor<PodSpec>): Iterable<string> {
   const [seenIps, seenNames] = [new Set(), new Set()];
-  for (const ip of spec.each('hostAliases').map((alias) => alias.at('ip')))
+  for (const ip of spec.itemsAt('hostAliases').map((alias) => alias.at('ip')))
     if (repeats(seenIps, ip.text)) yield `${ip.path}: duplicate ip "${ip.text}"`;
-  const secrets = spec.each('imagePullSecrets').map((secret) => secret.at('name'));
+  const secrets = spec.itemsAt('imagePullSecrets').map((secret) => secret.at('name'));
   for (const name of secrets)
     if (repeats(seenNames, name.text)) yield `${name.path}: duplicate name "${name.text}"`;
   for (const name of secrets) if (name.text === '') yield `${name.path}: invalid empty name ""`;
@@ -108,7 +108,7 @@ function* profileWarnings(
 
 function* variableWarnings(container: Cursor<Container>): Iterable<string> {
   const seenNames = new Set();
-  for (const variable of container.each('env')) {
+  for (const variable of container.itemsAt('env')) {
     const { name, value = '' } = variable.fields;
     if (!repeats(seenNames, name)) continue;
     const extendsItself = value.includes(`$(${name})`) && value !== `$(${name})`;
@@ -127,12 +127,12 @@ function* portWarnings(ports: readonly Cursor<ContainerPort>[]): Iterable<string
     const { name = '', containerPort, protocol, hostIP, hostPort } = port.fields;
     if (hostIP && !hostPort)
       yield `${port.path}: hostIP set without hostPort: {Name:${name} HostPort:0 ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`;
-    const earlier = portsByNumber.get(`${containerPort}/${protocol}`) ?? [];
-    for (const otherPort of earlier) {
+    const earlierPorts = portsByNumber.get(`${containerPort}/${protocol}`) ?? [];
+    for (const otherPort of earlierPorts) {
       const conflict = conflictOf(port.fields, otherPort.fields);
       if (conflict !== undefined) yield `${port.path}: ${conflict} port definition with ${otherPort.path}`;
     }
-    if (earlier.length < comparedPortsMax) portsByNumber.set(`${containerPort}/${protocol}`, [...earlier, port]);
+    if (earlierPorts.length < comparedPortsMax) portsByNumber.set(`${containerPort}/${protocol}`, [...earlierPorts, port]);
     const firstPortPath = portByName.get(name)?.path;
     if (firstPortPath !== undefined)
       yield `${port.path}: duplicate port name "${name}" with ${firstPortPath}, services and probes that select ports by name will use ${firstPortPath}`;

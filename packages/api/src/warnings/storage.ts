@@ -35,7 +35,7 @@ export function sourceWarnings(volume: Cursor<object>): string[] {
     );
 }
 
-export function fractionWarnings(
+export function fractionalByteWarnings(
   amounts: Cursor<StringMap>,
   resourceNames = ['memory', 'ephemeral-storage'],
 ): string[] {
@@ -49,7 +49,7 @@ export function fractionWarnings(
 
 export function claimWarnings(spec: Cursor<PersistentVolumeClaimSpec>): string[] {
   return (['requests', 'limits'] as const).flatMap((list) =>
-    fractionWarnings(spec.at('resources').at(list), ['storage']),
+    fractionalByteWarnings(spec.at('resources').at(list), ['storage']),
   );
 }
 
@@ -71,7 +71,7 @@ export const volumeWarner: Warner<PersistentVolume> = {
     if (spec.fields.persistentVolumeReclaimPolicy === 'Recycle')
       yield 'spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. ' +
         'Instead, the recommended approach is to use dynamic provisioning.';
-    for (const term of spec.at('nodeAffinity').at('required').each('nodeSelectorTerms'))
+    for (const term of spec.at('nodeAffinity').at('required').itemsAt('nodeSelectorTerms'))
       yield* nodeTermWarnings(term);
     if (!spec.fields.flocker && !spec.fields.quobyte) yield* sourceWarnings(spec);
   },
@@ -80,7 +80,7 @@ export const volumeWarner: Warner<PersistentVolume> = {
 export const storageClassWarner: Warner<StorageClass> = {
   warnings: (storageClass) =>
     storageClass
-      .each('allowedTopologies')
-      .flatMap((term) => term.each('matchLabelExpressions'))
+      .itemsAt('allowedTopologies')
+      .flatMap((term) => term.itemsAt('matchLabelExpressions'))
       .flatMap((expression) => labelWarnings(expression.at('key'), '')),
 };

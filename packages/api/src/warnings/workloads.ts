@@ -41,14 +41,14 @@ export const replicationControllerWarner: Warner<Workload> = {
   warnings: (object, old) =>
     old === undefined
       ? [...nameWarnings(object), ...workloadWarnings(object, old)]
-      : workloadWarnings(object.holding(old), object.value),
+      : workloadWarnings(object.withValue(old), object.value),
 };
 
 export const podWarner: Warner<Pod> = {
   warnings: (object, old) =>
     old === undefined ? [...nameWarnings(object, "the Pod's hostname"), ...podWarnings(object)] : [],
   status: (object) =>
-    [...object.at('status').each('podIPs'), ...object.at('status').each('hostIPs')].flatMap((item) =>
+    [...object.at('status').itemsAt('podIPs'), ...object.at('status').itemsAt('hostIPs')].flatMap((item) =>
       ipWarnings(item.at('ip')),
     ),
 };
@@ -63,7 +63,7 @@ export const daemonSetWarner: Warner<Workload> = { warnings: workloadWarnings };
 export const statefulSetWarner: Warner<StatefulSet> = {
   *warnings(object, old) {
     yield* workloadWarnings(object, old);
-    for (const claim of object.at('spec').each('volumeClaimTemplates'))
+    for (const claim of object.at('spec').itemsAt('volumeClaimTemplates'))
       yield* claimWarnings(claim.at('spec').reportedAt(claim));
     if (object.at('spec').at('revisionHistoryLimit').number < 0)
       yield 'spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended';

@@ -38,17 +38,17 @@ const mistakes: readonly Mistake[] = [
  */
 export function parsePasted<T>(input: string, parse: (text: string) => T): T {
   const text = input.replace(/^\ufeff/gm, '');
-  const indentationError = oddSpace.test(text) ? firstMistake(text, [oddIndentation]) : undefined;
+  const indentationError = oddSpace.test(text) ? findFirstMistake(text, [oddIndentation]) : undefined;
   if (indentationError !== undefined) throw indentationError;
   try {
     return parse(text);
   } catch (error) {
-    throw (error instanceof UserFileError ? firstMistake(text, mistakes) : undefined) ?? error;
+    throw (error instanceof UserFileError ? findFirstMistake(text, mistakes) : undefined) ?? error;
   }
 }
 
 /** Returns an error for the first line that has a mistake. Skips block scalars, which may hold any text. */
-function firstMistake(text: string, candidates: readonly Mistake[]): UserFileError | undefined {
+function findFirstMistake(text: string, candidates: readonly Mistake[]): UserFileError | undefined {
   let blockIndent = Number.POSITIVE_INFINITY;
   for (const [at, line] of text.split(/\r\n?|\n/).entries()) {
     const indent = line.search(/[^ ]/);

@@ -76,7 +76,7 @@ export class YamlEditor {
 
   #commit(key: string, value: unknown, text: string): void {
     const fields = { ...this.#fields, [key]: value };
-    if (!hasContent(text, fields))
+    if (!parsesTo(text, fields))
       throw new UserFileError(
         {},
         `${key} cannot be changed without changing other fields; write it without anchors`,
@@ -90,9 +90,9 @@ function parseContent(text: string): unknown {
   return parseDocuments(firstDocument(text))[0] ?? {};
 }
 
-function hasContent(text: string, expected: unknown): boolean {
+function parsesTo(text: string, expectedContent: unknown): boolean {
   try {
-    return yamlText(parseContent(text)) === yamlText(expected);
+    return yamlText(parseContent(text)) === yamlText(expectedContent);
   } catch (error) {
     if (error instanceof UserFileError) return false;
     throw error;

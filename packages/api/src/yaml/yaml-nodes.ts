@@ -46,7 +46,7 @@ export interface YamlMap {
 /** Returns the documents that are not empty. Throws UserFileError. */
 export function yamlNodes(text: string, { firstOnly = false } = {}): YamlNode[] {
   return new NodeReader(firstOnly ? firstDocument(text) : text)
-    .documents()
+    .readDocuments()
     .filter((node) => node.is !== 'scalar' || node.value !== null);
 }
 
@@ -80,7 +80,7 @@ class NodeReader {
     this.#lineEnds = Array.from(this.#text.matchAll(/\r(?!\n)|\n/g), ({ index }) => index);
   }
 
-  documents(): YamlNode[] {
+  readDocuments(): YamlNode[] {
     const documents: YamlNode[] = [];
     while (this.#take() !== undefined) documents.push(...this.#readChildren());
     return documents;

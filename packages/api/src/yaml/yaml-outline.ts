@@ -93,8 +93,8 @@ export class YamlOutline {
    * entry: it starts a list item under the previous key.
    */
   #blockEntries({ start, end }: Span): Span[] {
-    const firstSign = this.syntax[start] === '-' ? '-' : '[^\\s-]';
-    const entryStartPattern = new RegExp(`\\n {${start - this.lineStart(start)}}${firstSign}`, 'g');
+    const firstCharacter = this.syntax[start] === '-' ? '-' : '[^\\s-]';
+    const entryStartPattern = new RegExp(`\\n {${start - this.lineStart(start)}}${firstCharacter}`, 'g');
     const entryBoundaries = [...this.syntax.slice(start, end).matchAll(entryStartPattern)].map(({ index }) => start + index);
     return [start, ...entryBoundaries].map((from, index) => this.#trimmed(from, entryBoundaries[index] ?? end));
   }

@@ -23,7 +23,7 @@ import {
   strTag,
   YAMLException,
 } from 'js-yaml';
-import { exactInteger } from '../json/exact-json.js';
+import { parseExactNumber } from '../json/exact-json.js';
 import { deepClone, depthMax, isDeeperThan } from '../json/json.js';
 import { parsePasted } from './pasted-text.js';
 
@@ -39,7 +39,7 @@ const integerTag = defineScalarTag('tag:yaml.org,2002:int', {
   resolve: (text) => {
     if (!numberPattern.test(text)) return NOT_RESOLVED;
     const digits = text.replaceAll(/^[-+]|_/g, '');
-    const value = /^0[0-7]+$/.test(digits) ? Number.parseInt(digits, 8) : exactInteger(digits);
+    const value = /^0[0-7]+$/.test(digits) ? Number.parseInt(digits, 8) : parseExactNumber(digits);
     return text.startsWith('-') ? -value : value;
   },
   identify: () => false,
@@ -67,7 +67,7 @@ const scalarTags = [strTag, nullCoreTag, boolYaml11Tag, integerTag, floatCoreTag
 
 /** Returns the values of all documents. For `duplicates`, see parseYaml. */
 export function parseDocuments(text: string, duplicates?: string[]): unknown[] {
-  return constructValues(eventsOf(text), scalarTags, duplicates);
+  return constructValues(parseEventsLeniently(text), scalarTags, duplicates);
 }
 
 /**
@@ -76,7 +76,7 @@ export function parseDocuments(text: string, duplicates?: string[]): unknown[] {
  */
 export function parseValidatedEvents(text: string) {
   const { source, events } = parsePasted(text, (cleanText) => {
-    const parsed = eventsOf(cleanText);
+    const parsed = parseEventsLeniently(cleanText);
     constructValues(
       parsed,
       scalarTags.filter((tag) => tag !== boolYaml11Tag),
@@ -116,7 +116,7 @@ interface Parsed {
 }
 
 /**
- * Each line that `eventsOf` has to indent costs another parse. These limits bound the time for a hostile
+ * Each line that `parseEventsLeniently` has to indent costs another parse. These limits bound the time for a hostile
  * text.
  */
 const passesMax = 500;
@@ -127,7 +127,7 @@ const repeatedCharactersMax = 4 * 2 ** 20;
  * its key. js-yaml rejects such a line, so this function indents the line and parses again. The meaning stays
  * the same.
  */
-function eventsOf(text: string): Parsed {
+function parseEventsLeniently(text: string): Parsed {
   let source = text;
   let indentation: string | undefined;
   for (let pass = 1; ; pass += 1) {

@@ -38,7 +38,7 @@ function writeValue(out: string[], value: unknown, indent: string): void {
     }
     return;
   }
-  const entries = isObject(value) ? fieldsOf(value) : [];
+  const entries = isObject(value) ? sortedEntries(value) : [];
   if (entries.length > 0) {
     out.push('\n');
     for (const [key, field] of entries) {
@@ -64,7 +64,7 @@ function writeItem(out: string[], value: unknown, indent: string): void {
     }
     return;
   }
-  const entries = isObject(value) ? fieldsOf(value) : [];
+  const entries = isObject(value) ? sortedEntries(value) : [];
   if (entries.length === 0) writeValue(out, value, indent);
   for (const [at, [key, field]] of entries.entries()) {
     out.push(at === 0 ? ' ' : indent);
@@ -72,7 +72,7 @@ function writeItem(out: string[], value: unknown, indent: string): void {
   }
 }
 
-function fieldsOf(value: Record<string, unknown>): (readonly [string, unknown])[] {
+function sortedEntries(value: Record<string, unknown>): (readonly [string, unknown])[] {
   return Object.keys(value)
     .sort()
     .map((key) => [key, value[key]] as const)
@@ -101,6 +101,6 @@ function formatBlockScalar(text: string, indent: string): string {
 /** A JSON string is a valid YAML string in double quotes. */
 function quoteIfNeeded(text: string): string {
   if (plainScalar.test(text) && !reservedWords.test(text)) return text;
-  const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  return JSON.stringify(text).replace(invisibleCharacters, escaped);
+  const escapeCharacter = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return JSON.stringify(text).replace(invisibleCharacters, escapeCharacter);
 }

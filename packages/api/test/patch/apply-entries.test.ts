@@ -5,11 +5,11 @@ t.test('an omitted map stays only if another manager has applied one of its fiel
   t.teardown(defineSchemaTypes('free', { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }));
   const kind = { ...configMapKind, schema: 'free' };
   const context = { kind, manager: 'a', subresource: '', nowMs: 0, force: false };
-  const empty = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
+  const emptyObject = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
   // Manager a applies the schemaless field `free.a`, and manager b owns `free.b` through the given operation.
   // Returns what is left of `free` after manager a applies an object without that map.
   const remainingFields = (operation: 'Apply' | 'Update') => {
-    const live = applyIntent(context, undefined, { ...empty, free: { a: 1 } });
+    const live = applyIntent(context, undefined, { ...emptyObject, free: { a: 1 } });
     const fieldsV1 = { 'f:free': { 'f:b': {} } };
     live.metadata.managedFields?.push({
       manager: 'b',
@@ -18,7 +18,7 @@ t.test('an omitted map stays only if another manager has applied one of its fiel
       fieldsType: 'FieldsV1',
       fieldsV1,
     });
-    return applyIntent(context, { ...live, free: { a: 1, b: 1 } }, empty).free;
+    return applyIntent(context, { ...live, free: { a: 1, b: 1 } }, emptyObject).free;
   };
   t.strictSame(remainingFields('Apply'), { b: 1 });
   t.equal(remainingFields('Update'), undefined);

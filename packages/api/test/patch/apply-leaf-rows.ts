@@ -1,5 +1,5 @@
 import { deploymentKind, podKind } from '../../src/index.js';
-import { apply, withData, deployment, force, labels, withContainerNames, pod, type ApplyCase, update } from './apply-steps.js';
+import { apply, withData, deploymentWith, forceApply, labels, withContainerNames, pod, type ApplyCase, update } from './apply-steps.js';
 
 /**
  * Server-side apply test cases for scalar fields, maps and structs, run by apply-table.test.ts. The first
@@ -30,13 +30,13 @@ export const leafRows: readonly ApplyCase[] = [
   },
   {
     name: 'a forced apply takes over the field',
-    steps: [apply('a', withData({ x: '1' })), force('b', withData({ x: '2' }))],
+    steps: [apply('a', withData({ x: '1' })), forceApply('b', withData({ x: '2' }))],
     expected: withData({ x: '2' }),
     owners: { 'b Apply': '.data.x' },
   },
   {
     name: 'a forced apply takes over only the fields whose values differ',
-    steps: [apply('a', withData({ x: '1', y: '1' })), force('b', withData({ x: '2', y: '1' }))],
+    steps: [apply('a', withData({ x: '1', y: '1' })), forceApply('b', withData({ x: '2', y: '1' }))],
     owners: { 'a Apply': '.data.y', 'b Apply': '.data.x .data.y' },
   },
   {
@@ -176,9 +176,9 @@ export const leafRows: readonly ApplyCase[] = [
     name: 'an omitted field keeps its value after a controller has updated it',
     kind: deploymentKind,
     steps: [
-      apply('a', deployment({ replicas: 1, paused: true })),
-      update('hpa', deployment({ replicas: 5, paused: true })),
-      apply('a', deployment({ paused: true })),
+      apply('a', deploymentWith({ replicas: 1, paused: true })),
+      update('hpa', deploymentWith({ replicas: 5, paused: true })),
+      apply('a', deploymentWith({ paused: true })),
     ],
     expected: { spec: { paused: true, replicas: 5 } },
     owners: { 'a Apply': '.spec.paused', 'hpa Update': '.spec.replicas' },
@@ -187,8 +187,8 @@ export const leafRows: readonly ApplyCase[] = [
     name: 'false and zero count as values',
     kind: deploymentKind,
     steps: [
-      apply('a', deployment({ replicas: 0, paused: false })),
-      apply('b', deployment({ replicas: 1 }), { conflicts: ['a .spec.replicas'] }),
+      apply('a', deploymentWith({ replicas: 0, paused: false })),
+      apply('b', deploymentWith({ replicas: 1 }), { conflicts: ['a .spec.replicas'] }),
     ],
     expected: { spec: { replicas: 0, paused: false } },
   },
@@ -196,8 +196,8 @@ export const leafRows: readonly ApplyCase[] = [
     name: 'conflicts of several fields are reported together',
     kind: deploymentKind,
     steps: [
-      apply('a', deployment({ replicas: 1, minReadySeconds: 1 })),
-      apply('b', deployment({ replicas: 2, minReadySeconds: 2 }), {
+      apply('a', deploymentWith({ replicas: 1, minReadySeconds: 1 })),
+      apply('b', deploymentWith({ replicas: 2, minReadySeconds: 2 }), {
         conflicts: ['a .spec.minReadySeconds', 'a .spec.replicas'],
       }),
     ],
@@ -240,7 +240,7 @@ export const leafRows: readonly ApplyCase[] = [
     steps: [
       apply('a', { spec: { nodeSelector: { disk: 'ssd' } } }),
       apply('b', { spec: { nodeSelector: { zone: 'z' } } }, { conflicts: ['a .spec.nodeSelector'] }),
-      force('b', { spec: { nodeSelector: { zone: 'z' } } }),
+      forceApply('b', { spec: { nodeSelector: { zone: 'z' } } }),
     ],
     expected: { spec: { nodeSelector: { zone: 'z' } } },
     owners: { 'b Apply': '.spec.nodeSelector' },
@@ -264,15 +264,15 @@ export const leafRows: readonly ApplyCase[] = [
     name: 'a whole selector is one field',
     kind: deploymentKind,
     steps: [
-      apply('a', deployment({ selector: { matchLabels: { a: '1' } } })),
-      apply('b', deployment({ selector: { matchLabels: { b: '1' } } }), { conflicts: ['a .spec.selector'] }),
+      apply('a', deploymentWith({ selector: { matchLabels: { a: '1' } } })),
+      apply('b', deploymentWith({ selector: { matchLabels: { b: '1' } } }), { conflicts: ['a .spec.selector'] }),
     ],
   },
   {
     name: 'a status update gets a separate managedFields entry',
     kind: deploymentKind,
     steps: [
-      update('a', deployment({ replicas: 1 })),
+      update('a', deploymentWith({ replicas: 1 })),
       update('a', { spec: { replicas: 1 }, status: { replicas: 1 } }, { subresource: 'status' }),
     ],
     owners: { 'a Update': '.spec.replicas', 'a Update status': '.status .status.replicas' },

@@ -1,5 +1,5 @@
 import { deploymentKind, podKind, serviceKind } from '../../src/index.js';
-import { apply, withData, finalizers, withContainerNames, pod, ports, type ApplyCase, template, update } from './apply-steps.js';
+import { apply, withData, withFinalizers, withContainerNames, pod, ports, type ApplyCase, template, update } from './apply-steps.js';
 
 const pathA = '.spec.containers[name="a"]';
 const pathB = '.spec.containers[name="b"]';
@@ -109,7 +109,7 @@ export const listRows: readonly ApplyCase[] = [
   },
   {
     name: 'each value of a set has its own owners',
-    steps: [apply('one', finalizers('x/a')), apply('two', finalizers('x/a', 'x/b'))],
+    steps: [apply('one', withFinalizers('x/a')), apply('two', withFinalizers('x/a', 'x/b'))],
     expected: { metadata: { name: 'x', finalizers: ['x/a', 'x/b'] } },
     owners: {
       'one Apply': '.metadata.finalizers[="x/a"]',
@@ -119,9 +119,9 @@ export const listRows: readonly ApplyCase[] = [
   {
     name: 'a value of a set is removed when its last owner omits it',
     steps: [
-      apply('one', finalizers('x/a', 'x/b')),
-      apply('two', finalizers('x/b')),
-      apply('one', finalizers('x/a')),
+      apply('one', withFinalizers('x/a', 'x/b')),
+      apply('two', withFinalizers('x/b')),
+      apply('one', withFinalizers('x/a')),
       apply('two', withData({ x: '1' })),
     ],
     expected: { metadata: { name: 'x', finalizers: ['x/a'] } },

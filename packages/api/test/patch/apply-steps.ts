@@ -33,7 +33,7 @@ export const apply = (manager: string, body: object, options: Partial<Step> = {}
   apply: body,
   ...options,
 });
-export const force = (manager: string, body: object): Step => ({ manager, apply: body, force: true });
+export const forceApply = (manager: string, body: object): Step => ({ manager, apply: body, force: true });
 export const update = (manager: string, body: object, options: Partial<Step> = {}): Step => ({
   manager,
   update: body,
@@ -41,9 +41,9 @@ export const update = (manager: string, body: object, options: Partial<Step> = {
 });
 export const withData = (values: Readonly<Record<string, string>>) => ({ data: values });
 export const labels = (values: Readonly<Record<string, string>>) => ({ metadata: { labels: values } });
-export const finalizers = (...values: readonly string[]) => ({ metadata: { finalizers: values } });
+export const withFinalizers = (...values: readonly string[]) => ({ metadata: { finalizers: values } });
 export const pod = (...containers: readonly object[]) => ({ spec: { containers } });
 export const withContainerNames = (...names: string[]) => pod(...names.map((name) => ({ name })));
 export const ports = (...servicePorts: readonly object[]) => ({ spec: { ports: servicePorts } });
-export const deployment = (spec: object) => ({ spec });
+export const deploymentWith = (spec: object) => ({ spec });
 export const template = (spec: object) => ({ spec: { template: { spec } } });

@@ -49,7 +49,7 @@ export function update(
   return object;
 }
 
-export function fieldsOf(object: KubeObject, manager: string): unknown {
+export function fieldsOwnedBy(object: KubeObject, manager: string): unknown {
   return object.metadata.managedFields?.find((entry) => entry.manager === manager)?.fieldsV1;
 }
 

@@ -15,7 +15,7 @@ import {
 import { type FieldSet, memberPaths, pathText } from '../../src/patch/field-set.js';
 import { leafRows } from './apply-leaf-rows.js';
 import { listRows } from './apply-list-rows.js';
-import { apply, finalizers, withContainerNames, type ApplyCase, type Step, update } from './apply-steps.js';
+import { apply, withFinalizers, withContainerNames, type ApplyCase, type Step, update } from './apply-steps.js';
 
 /** Order of list items: in the stored object, in what another manager applies, and in the result. */
 const orders: readonly (readonly [live: string, intent: string, result: string])[] = [
@@ -49,8 +49,8 @@ const orderRows: readonly ApplyCase[] = orders.flatMap(([live, intent, result]):
     {
       name: `values [${live}] with [${intent}] stand as [${result}]`,
       steps: [
-        update('u', finalizers(...qualified(...splitNames(live)))),
-        apply('m', finalizers(...qualified(...splitNames(intent)))),
+        update('u', withFinalizers(...qualified(...splitNames(live)))),
+        apply('m', withFinalizers(...qualified(...splitNames(intent)))),
       ],
       expected: { metadata: { name: 'x', finalizers: qualified(...splitNames(result)) } },
     },

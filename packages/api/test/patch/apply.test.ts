@@ -7,7 +7,7 @@ import {
   configMapWith,
   templateWith,
   deployment,
-  fieldsOf,
+  fieldsOwnedBy,
   managers,
   update,
 } from './apply-support.js';
@@ -58,8 +58,8 @@ t.test('two managers that apply the same value share the field without a conflic
   const afterFirst = apply(configMapKind, 'one', undefined, configMapWith({ a: '1', b: '2' }));
   const afterSecond = apply(configMapKind, 'two', afterFirst, configMapWith({ a: '1' }));
   t.strictSame(afterSecond.data, { a: '1', b: '2' });
-  t.strictSame(fieldsOf(afterSecond, 'one'), { 'f:data': { 'f:a': {}, 'f:b': {} } });
-  t.strictSame(fieldsOf(afterSecond, 'two'), { 'f:data': { 'f:a': {} } });
+  t.strictSame(fieldsOwnedBy(afterSecond, 'one'), { 'f:data': { 'f:a': {}, 'f:b': {} } });
+  t.strictSame(fieldsOwnedBy(afterSecond, 'two'), { 'f:data': { 'f:a': {} } });
   const third = apply(configMapKind, 'one', afterSecond, configMapWith({ b: '2' }));
   t.strictSame(third.data, { a: '1', b: '2' }, 'a field that another manager still owns stays');
 });
@@ -151,15 +151,15 @@ t.test('force takes over fields, and other managers lose them', async (t) => {
   const afterFirst = apply(configMapKind, 'one', undefined, configMapWith({ a: '1', b: '2' }));
   const afterSecond = apply(configMapKind, 'two', afterFirst, configMapWith({ a: '9' }), { force: true });
   t.strictSame(afterSecond.data, { a: '9', b: '2' });
-  t.strictSame(fieldsOf(afterSecond, 'one'), { 'f:data': { 'f:b': {} } });
-  t.strictSame(fieldsOf(afterSecond, 'two'), { 'f:data': { 'f:a': {} } });
+  t.strictSame(fieldsOwnedBy(afterSecond, 'one'), { 'f:data': { 'f:b': {} } });
+  t.strictSame(fieldsOwnedBy(afterSecond, 'two'), { 'f:data': { 'f:a': {} } });
 });
 
 t.test('an update owns the fields that it changes, and removed fields lose their owner', async (t) => {
   const afterFirst = apply(configMapKind, 'one', undefined, configMapWith({ a: '1', b: '2', c: '3' }));
   const afterSecond = update(configMapKind, 'kubectl-edit', afterFirst, configMapWith({ a: '9', b: '2' }), 1);
-  t.strictSame(fieldsOf(afterSecond, 'one'), { 'f:data': { 'f:b': {} } });
-  t.strictSame(fieldsOf(afterSecond, 'kubectl-edit'), { 'f:data': { 'f:a': {} } });
+  t.strictSame(fieldsOwnedBy(afterSecond, 'one'), { 'f:data': { 'f:b': {} } });
+  t.strictSame(fieldsOwnedBy(afterSecond, 'kubectl-edit'), { 'f:data': { 'f:a': {} } });
   t.strictSame(managers(afterSecond), ['one Apply', 'kubectl-edit Update']);
 });
 

@@ -11,7 +11,7 @@ import {
 } from '../../src/patch/field-set.js';
 
 /** A random number generator with a seed, so that a failure can be reproduced. */
-function generator(seed: number): (max: number) => number {
+function seededRandom(seed: number): (max: number) => number {
   let state = seed;
   return (max) => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
@@ -38,7 +38,7 @@ function setOf(members: readonly (readonly string[])[]): FieldSet {
 
 t.test('operations on field sets give the same results as on sets of paths', async (t) => {
   for (let seed = 1; seed <= 3000; seed += 1) {
-    const int = generator(seed);
+    const int = seededRandom(seed);
     const [leftPaths, right] = [randomMembers(int), randomMembers(int)];
     const [a, b] = [setOf(leftPaths), setOf(right)];
     const [inA, inB] = [uniqueSortedPaths(leftPaths), uniqueSortedPaths(right)];

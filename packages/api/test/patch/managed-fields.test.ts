@@ -15,7 +15,7 @@ import {
   configMapWith,
   writeContext,
   deployment,
-  fieldsOf,
+  fieldsOwnedBy,
   managers,
   update,
 } from './apply-support.js';
@@ -32,7 +32,7 @@ t.test('fields without a manager belong to before-first-apply', async (t) => {
 
 t.test('the name, the namespace and server-set metadata have no manager', async (t) => {
   const metadata = { namespace: 'n', uid: 'u', resourceVersion: '1', generation: 1 };
-  t.strictSame(fieldsOf(update(configMapKind, 'm', undefined, configMapWith({ a: '1' }, metadata)), 'm'), {
+  t.strictSame(fieldsOwnedBy(update(configMapKind, 'm', undefined, configMapWith({ a: '1' }, metadata)), 'm'), {
     'f:data': { '.': {}, 'f:a': {} },
   });
 });
@@ -199,8 +199,8 @@ t.test('conflicts and ownership transfers work across API versions', async (t) =
     apply(v1, 'older', live, spec(60), { force: true }),
     update(v1, 'older', live, { metadata, spec: fullSpec }),
   ]) {
-    t.notMatch(fieldsOf(changedObject, 'newer'), { 'f:spec': { 'f:metrics': {} } });
-    t.match(fieldsOf(changedObject, 'newer'), { 'f:spec': { 'f:maxReplicas': {} } });
-    t.match(fieldsOf(changedObject, 'older'), { 'f:spec': { 'f:targetCPUUtilizationPercentage': {} } });
+    t.notMatch(fieldsOwnedBy(changedObject, 'newer'), { 'f:spec': { 'f:metrics': {} } });
+    t.match(fieldsOwnedBy(changedObject, 'newer'), { 'f:spec': { 'f:maxReplicas': {} } });
+    t.match(fieldsOwnedBy(changedObject, 'older'), { 'f:spec': { 'f:targetCPUUtilizationPercentage': {} } });
   }
 });

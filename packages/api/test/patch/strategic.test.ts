@@ -71,11 +71,11 @@ t.test('an atomic list is replaced', async (t) => {
 
 t.test('a list of strings with a merge strategy is merged as a set', async (t) => {
   const target = { metadata: { finalizers: ['a', 'b'] } };
-  const finalizers = (patch: object) =>
+  const patchMetadata = (patch: object) =>
     strategicMergePatch(podKind.schema, target, { metadata: patch }).metadata;
-  t.strictSame(finalizers({ finalizers: ['b', 'c'] }), { finalizers: ['a', 'b', 'c'] });
-  t.strictSame(finalizers({ '$deleteFromPrimitiveList/finalizers': ['a', 'z'] }), { finalizers: ['b'] });
-  t.strictSame(finalizers({ '$setElementOrder/finalizers': ['b', 'a'] }), { finalizers: ['b', 'a'] });
+  t.strictSame(patchMetadata({ finalizers: ['b', 'c'] }), { finalizers: ['a', 'b', 'c'] });
+  t.strictSame(patchMetadata({ '$deleteFromPrimitiveList/finalizers': ['a', 'z'] }), { finalizers: ['b'] });
+  t.strictSame(patchMetadata({ '$setElementOrder/finalizers': ['b', 'a'] }), { finalizers: ['b', 'a'] });
 });
 
 t.test('$patch: delete removes an item or empties an object', async (t) => {
@@ -240,18 +240,18 @@ t.test('fields may have names of JavaScript methods', async (t) => {
 });
 
 t.test('long lists take linear time', async (t) => {
-  const env = (value?: string) =>
+  const buildEnv = (value?: string) =>
     Array.from({ length: 10_000 }, (_, at) => ({
       name: `A${at}`,
       ...(value === undefined ? {} : { value }),
     }));
-  const target = { spec: { containers: [{ name: 'c', env: env('x') }] } };
-  const order = env().reverse();
-  const container = { name: 'c', '$setElementOrder/env': order, env: env('y').reverse() };
+  const target = { spec: { containers: [{ name: 'c', env: buildEnv('x') }] } };
+  const order = buildEnv().reverse();
+  const container = { name: 'c', '$setElementOrder/env': order, env: buildEnv('y').reverse() };
   const cpuAtStart = process.cpuUsage();
   const patched = strategicMergePatch(podKind.schema, target, { spec: { containers: [container] } });
   const { user, system } = process.cpuUsage(cpuAtStart);
-  t.strictSame(patched, { spec: { containers: [{ name: 'c', env: env('y').reverse() }] } });
+  t.strictSame(patched, { spec: { containers: [{ name: 'c', env: buildEnv('y').reverse() }] } });
   t.ok(user + system < 2_000_000, `${user + system} µs`);
 });
 

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { findResourceByName } from '../../src/index.js';
-import { findings } from '../support.js';
+import { validationErrors } from '../support.js';
 
 const version = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } };
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
@@ -161,7 +161,7 @@ const updates: readonly (readonly [kind: string, before: object, after: object, 
 
 t.test('immutable fields', async (t) => {
   for (const [kindName, oldObject, newObject, expectedErrors] of updates) {
-    const actualErrors = findings(
+    const actualErrors = validationErrors(
       kindOf(kindName),
       { metadata: { name: 'x' }, ...newObject },
       { metadata: { name: 'x' }, ...oldObject },

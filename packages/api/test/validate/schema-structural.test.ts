@@ -206,7 +206,7 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
   );
 });
 
-const embedded: Schema = { ...preserveUnknown, 'x-kubernetes-embedded-resource': true };
+const embeddedSchema: Schema = { ...preserveUnknown, 'x-kubernetes-embedded-resource': true };
 
 /** A schema, a value, the value after pruning, and the paths of the removed fields. */
 const prunings: readonly (readonly [
@@ -244,7 +244,7 @@ const prunings: readonly (readonly [
     [],
   ],
   [
-    objectSchema({ a: embedded }),
+    objectSchema({ a: embeddedSchema }),
     { a: { apiVersion: 'v1', kind: 'K', metadata: { name: 'n' }, spec: {} } },
     { a: { apiVersion: 'v1', kind: 'K', metadata: { name: 'n' }, spec: {} } },
     [],
@@ -303,7 +303,7 @@ t.test('unknown fields are pruned', async (t) => {
 });
 
 /** A schema, a value, and the value with defaults. */
-const defaults: readonly (readonly [schema: Schema, value: unknown, filled: unknown])[] = [
+const defaultingCases: readonly (readonly [schema: Schema, value: unknown, filled: unknown])[] = [
   [objectSchema({ a: { ...stringType, default: 'd' } }), {}, { a: 'd' }],
   [objectSchema({ a: { ...stringType, default: 'd' } }), { a: 'x' }, { a: 'x' }],
   [objectSchema({ a: { ...stringType, default: 'd' } }), { a: '' }, { a: '' }],
@@ -331,10 +331,10 @@ const defaults: readonly (readonly [schema: Schema, value: unknown, filled: unkn
 ];
 
 t.test('defaults are set', async (t) => {
-  for (const [schema, value, filled] of defaults) {
+  for (const [schema, value, expectedValue] of defaultingCases) {
     const copy = deepClone(value);
     applySchemaDefaults(schema, copy);
-    t.strictSame(copy, filled, JSON.stringify([schema, value]));
+    t.strictSame(copy, expectedValue, JSON.stringify([schema, value]));
   }
   const schema = objectSchema({ a: { ...preserveUnknown, default: { x: [1] } } });
   const [firstObject, secondObject] = [{}, {}];
@@ -386,7 +386,7 @@ t.test('items of sets and map lists are unique', async (t) => {
 });
 
 t.test('embedded objects must have a kind and an apiVersion', async (t) => {
-  const schema = objectSchema({ one: embedded, many: listSchema(embedded) });
+  const schema = objectSchema({ one: embeddedSchema, many: listSchema(embeddedSchema) });
   const validObject = { apiVersion: 'v1', kind: 'Pod' };
   t.strictSame(embeddedErrors(schema, { one: validObject, many: [validObject] }, ''), []);
   t.strictSame(

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { deploymentKind, replicaSetKind } from '../../src/index.js';
-import { findings } from '../support.js';
+import { validationErrors } from '../support.js';
 
 const container = { name: 'c', image: 'i' };
 const workload = (spec: object, template: object = {}) => ({
@@ -16,11 +16,11 @@ const workload = (spec: object, template: object = {}) => ({
   },
 });
 const deploymentErrors = (spec: object, template: object = {}) =>
-  findings(deploymentKind, workload(spec, template));
+  validationErrors(deploymentKind, workload(spec, template));
 
 t.test('a typical Deployment is valid', async (t) => {
   t.strictSame(deploymentErrors({}), []);
-  t.strictSame(findings(replicaSetKind, workload({})), []);
+  t.strictSame(validationErrors(replicaSetKind, workload({})), []);
 });
 
 t.test('the selector of a workload must match its template, and is immutable', async (t) => {
@@ -36,7 +36,7 @@ t.test('the selector of a workload must match its template, and is immutable', a
   ]);
   const withNewSelector = workload({ selector: { matchExpressions: [{ key: 'app', operator: 'Exists' }] } });
   for (const kind of [deploymentKind, replicaSetKind])
-    t.match(findings(kind, withNewSelector, workload({})), [
+    t.match(validationErrors(kind, withNewSelector, workload({})), [
       /^spec.selector: Invalid value: .*: field is immutable$/,
     ]);
 });

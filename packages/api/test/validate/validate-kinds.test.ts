@@ -17,11 +17,11 @@ import {
   statusErrors,
   validate,
 } from '../../src/index.js';
-import { decodeWithDefaults, findings } from '../support.js';
+import { decodeWithDefaults, validationErrors } from '../support.js';
 
 /** Validates an object named "x" and returns the error messages. With `old`, validates an update. */
 const errorsOf = (kind: KindInfo, fields: object, old?: object, subresource = '') =>
-  findings(
+  validationErrors(
     kind,
     { metadata: { name: 'x' }, ...fields },
     old && { metadata: { name: 'x' }, ...old },
@@ -31,8 +31,8 @@ const errorsOf = (kind: KindInfo, fields: object, old?: object, subresource = ''
 const shorten = (text: string) => text.replace(/ (must )?(consist|be an empty string).*/, '');
 
 t.test('validation of object names by kind', async (t) => {
-  const nameErrors = (kind: KindInfo, text: string) => findings(kind, { metadata: { name: text } }).map(shorten);
-  t.strictSame(findings(configMapKind, {}), [
+  const nameErrors = (kind: KindInfo, text: string) => validationErrors(kind, { metadata: { name: text } }).map(shorten);
+  t.strictSame(validationErrors(configMapKind, {}), [
     'metadata.name: Required value: name or generateName is required',
   ]);
   t.strictSame(nameErrors(configMapKind, 'a.b'), []);
@@ -48,14 +48,14 @@ t.test('validation of object names by kind', async (t) => {
     'metadata.name: Invalid value: "system:node%a/b": may not contain \'%\'',
   ]);
   t.strictSame(nameErrors(roleKind, '..'), ['metadata.name: Invalid value: "..": may not be \'..\'']);
-  t.match(findings(serviceKind, { metadata: { name: '1a' }, spec: { ports: [{ port: 1 }] } }), [
+  t.match(validationErrors(serviceKind, { metadata: { name: '1a' }, spec: { ports: [{ port: 1 }] } }), [
     /^metadata.name: Invalid value: "1a": a DNS-1035 label must consist/,
   ]);
 });
 
 t.test('validation of labels and annotations', async (t) => {
   const metadata = (overrides: object) =>
-    findings(configMapKind, { metadata: { name: 'x', ...overrides } }).map(shorten);
+    validationErrors(configMapKind, { metadata: { name: 'x', ...overrides } }).map(shorten);
   t.strictSame(
     metadata({ labels: { 'example.com/a': 'B_1', b: '' }, annotations: { 'A.b/C': 'anything: goes' } }),
     [],
@@ -80,7 +80,7 @@ t.test('validation of labels and annotations', async (t) => {
 
 t.test('owner references must be complete', async (t) => {
   t.strictSame(
-    findings(configMapKind, { metadata: { name: 'x', ownerReferences: [{ kind: 'Pod', name: '' }] } }),
+    validationErrors(configMapKind, { metadata: { name: 'x', ownerReferences: [{ kind: 'Pod', name: '' }] } }),
     [
       'metadata.ownerReferences.apiVersion: Invalid value: "": version must not be empty',
       'metadata.ownerReferences.name: Invalid value: "": must not be empty',
@@ -89,7 +89,7 @@ t.test('owner references must be complete', async (t) => {
   );
 });
 
-const effects = 'supported values: "NoSchedule", "PreferNoSchedule", "NoExecute"';
+const supportedEffects = 'supported values: "NoSchedule", "PreferNoSchedule", "NoExecute"';
 
 t.test('validation of taints, pod CIDRs, addresses and quantities of nodes', async (t) => {
   t.strictSame(errorsOf(nodeKind, { spec: { taints: [{ key: 'a', value: 'b', effect: 'NoExecute' }] } }), []);
@@ -105,7 +105,7 @@ t.test('validation of taints, pod CIDRs, addresses and quantities of nodes', asy
     [
       'metadata.taints[0].key: Invalid value: "": name part must be non-empty',
       'metadata.taints[0].key: Invalid value: "": name part',
-      `metadata.taints[0].effect: Unsupported value: "x": ${effects}`,
+      `metadata.taints[0].effect: Unsupported value: "x": ${supportedEffects}`,
       'metadata.taints[1].value: Invalid value: "-": a valid label',
       'metadata.taints[1].effect: Required value',
     ],
@@ -253,9 +253,9 @@ t.test(
         { addressType: 'IPv4', endpoints: [], ...overrides },
         old && { addressType: 'IPv4', endpoints: [], ...old },
       ).map((text) => text.replace(dnsExplanationPattern, '$1'));
-    const endpoints = (...addresses: string[]) => [{ addresses }];
+    const endpointsWith = (...addresses: string[]) => [{ addresses }];
     t.strictSame(
-      slice({ endpoints: endpoints('127.64.0.1'), ports: [{ name: '', port: 80 }, { name: 'b' }] }),
+      slice({ endpoints: endpointsWith('127.64.0.1'), ports: [{ name: '', port: 80 }, { name: 'b' }] }),
       [],
     );
     t.strictSame(slice({ addressType: undefined }), ['addressType: Required value']);
@@ -267,20 +267,20 @@ t.test(
       'endpoints[0].nodeName: Invalid value: "N"',
       'endpoints[0].hostname: Invalid value: "a.b": must not contain dots',
     ]);
-    t.strictSame(slice({ endpoints: endpoints('fd00::1', '0.0.0.0') }), [
+    t.strictSame(slice({ endpoints: endpointsWith('fd00::1', '0.0.0.0') }), [
       'endpoints[0].addresses: Invalid value: "fd00::1": must be an IPv4 address',
       'endpoints[0].addresses[1]: Invalid value: "0.0.0.0": may not be unspecified (0.0.0.0)',
     ]);
-    t.strictSame(slice({ addressType: 'IPv6', endpoints: endpoints('fd00::1', '10.0.0.1') }), [
+    t.strictSame(slice({ addressType: 'IPv6', endpoints: endpointsWith('fd00::1', '10.0.0.1') }), [
       'endpoints[0].addresses: Invalid value: "10.0.0.1": must be an IPv6 address',
     ]);
-    t.strictSame(slice({ addressType: 'FQDN', endpoints: endpoints('a.example', 'A_') }), [
+    t.strictSame(slice({ addressType: 'FQDN', endpoints: endpointsWith('a.example', 'A_') }), [
       'endpoints[0].addresses[1]: Invalid value: "A_"',
     ]);
     t.strictSame(slice({ endpoints: Array.from({ length: 1001 }, () => ({ addresses: [] })) }), [
       'endpoints: Too many: 1001: must have at most 1000 items',
     ]);
-    t.strictSame(slice({ endpoints: endpoints(...Array.from({ length: 101 }, () => '10.0.0.1')) }), [
+    t.strictSame(slice({ endpoints: endpointsWith(...Array.from({ length: 101 }, () => '10.0.0.1')) }), [
       'endpoints[0].addresses: Too many: 101: must have at most 100 items',
     ]);
     t.strictSame(slice({ ports: [{ port: 1 }, { port: 70000, protocol: 'x' }, { name: 'A' }] }), [
@@ -448,13 +448,13 @@ t.test('a Secret has the keys that its type requires', async (t) => {
 });
 
 t.test('the data of immutable ConfigMaps and Secrets cannot be changed', async (t) => {
-  const frozen = { immutable: true, data: { a: 'eA==' } };
+  const immutableObject = { immutable: true, data: { a: 'eA==' } };
   const text = 'Forbidden: field is immutable when `immutable` is set';
   for (const kind of [configMapKind, secretKind]) {
-    t.strictSame(errorsOf(kind, frozen, frozen), []);
-    t.strictSame(errorsOf(kind, { data: { a: 'eQ==' } }, frozen), [`immutable: ${text}`, `data: ${text}`]);
+    t.strictSame(errorsOf(kind, immutableObject, immutableObject), []);
+    t.strictSame(errorsOf(kind, { data: { a: 'eQ==' } }, immutableObject), [`immutable: ${text}`, `data: ${text}`]);
   }
-  t.strictSame(errorsOf(configMapKind, { ...frozen, binaryData: { b: 'eA==' } }, frozen), [
+  t.strictSame(errorsOf(configMapKind, { ...immutableObject, binaryData: { b: 'eA==' } }, immutableObject), [
     `binaryData: ${text}`,
   ]);
 });

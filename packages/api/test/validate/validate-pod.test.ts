@@ -1,9 +1,9 @@
 import t from 'tap';
 import { podKind } from '../../src/index.js';
-import { findings, podWith } from '../support.js';
+import { validationErrors, podWith } from '../support.js';
 
 /** Validates a one-container pod with the given spec and container fields, and returns the error messages. */
-const podErrors = (spec: object, container: object = {}) => findings(podKind, podWith(spec, container));
+const podErrors = (spec: object, container: object = {}) => validationErrors(podKind, podWith(spec, container));
 const containerErrors = (container: object) => podErrors({}, container);
 const containersNamed = (...names: string[]) => names.map((name) => ({ name, image: 'i' }));
 const invalidLabelMessage =
@@ -214,8 +214,8 @@ t.test('a typical pod is valid', async (t) => {
 });
 
 t.test('a pod needs containers', async (t) => {
-  t.strictSame(findings(podKind, { metadata: { name: 'p' } }), ['spec.containers: Required value']);
-  t.strictSame(findings(podKind, { metadata: { name: 'p' }, spec: {} }), ['spec.containers: Required value']);
+  t.strictSame(validationErrors(podKind, { metadata: { name: 'p' } }), ['spec.containers: Required value']);
+  t.strictSame(validationErrors(podKind, { metadata: { name: 'p' }, spec: {} }), ['spec.containers: Required value']);
 });
 
 t.test('for a duplicate container name, the error has the position of the second one', async (t) => {
@@ -321,7 +321,7 @@ t.test('validation of tolerations', async (t) => {
 
 /** Validates an update of a pod's spec. Cuts the long list of mutable fields from the error messages. */
 const updateErrors = (oldSpec: object, newSpec: object) =>
-  findings(podKind, podWith(newSpec), podWith(oldSpec)).map((text) => text.replace(/ than `spec.*/, ''));
+  validationErrors(podKind, podWith(newSpec), podWith(oldSpec)).map((text) => text.replace(/ than `spec.*/, ''));
 const immutableError = 'spec: Forbidden: pod updates may not change fields other';
 
 t.test('a pod update may add tolerations or change tolerationSeconds, but not remove any', async (t) => {
@@ -352,18 +352,18 @@ t.test('a pod update may change images, shorten the deadline and remove scheduli
   t.strictSame(updateErrors(specWithPullAlways('i'), specWithPullAlways('j')), []);
   t.strictSame(updateErrors({}, { nodeName: 'n' }), [immutableError]);
   t.strictSame(updateErrors({}, { terminationGracePeriodSeconds: 1 }), [immutableError]);
-  const deadline = (seconds?: number) => (seconds === undefined ? {} : { activeDeadlineSeconds: seconds });
-  t.strictSame(updateErrors(deadline(), deadline(9)), []);
-  t.strictSame(updateErrors(deadline(9), deadline(8)), []);
-  t.strictSame(updateErrors(deadline(8), deadline(9)), [
+  const withDeadline = (seconds?: number) => (seconds === undefined ? {} : { activeDeadlineSeconds: seconds });
+  t.strictSame(updateErrors(withDeadline(), withDeadline(9)), []);
+  t.strictSame(updateErrors(withDeadline(9), withDeadline(8)), []);
+  t.strictSame(updateErrors(withDeadline(8), withDeadline(9)), [
     'spec.activeDeadlineSeconds: Invalid value: 9: must be less than or equal to previous value',
   ]);
-  t.strictSame(updateErrors(deadline(8), deadline()), [
+  t.strictSame(updateErrors(withDeadline(8), withDeadline()), [
     'spec.activeDeadlineSeconds: Invalid value: null: must not update from a positive integer to nil value',
   ]);
-  const gates = (...names: string[]) => ({ schedulingGates: names.map((name) => ({ name })) });
-  t.strictSame(updateErrors(gates('a', 'b'), gates('b')), []);
-  t.strictSame(updateErrors(gates('a'), gates('a', 'b')), [
+  const withGates = (...names: string[]) => ({ schedulingGates: names.map((name) => ({ name })) });
+  t.strictSame(updateErrors(withGates('a', 'b'), withGates('b')), []);
+  t.strictSame(updateErrors(withGates('a'), withGates('a', 'b')), [
     "spec.schedulingGates[1].name: Forbidden: only deletion is allowed, but found new scheduling gate 'b'",
   ]);
 });
@@ -385,7 +385,7 @@ t.test('validation of a pod with very long lists takes linear time', async (t) =
     { volumeMounts: buildLongList((index) => ({ name: 'v', mountPath: `/${index}` })) },
   );
   const cpuAtStart = process.cpuUsage();
-  t.strictSame(findings(podKind, pod, pod), []);
+  t.strictSame(validationErrors(podKind, pod, pod), []);
   const { user, system } = process.cpuUsage(cpuAtStart);
   t.ok(user + system < 5_000_000, `${user + system} µs`);
 });

@@ -3,7 +3,7 @@
 
 import t from 'tap';
 import { findResourceByName } from '../../src/index.js';
-import { findings } from '../support.js';
+import { validationErrors } from '../support.js';
 
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
 const jobPod = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
@@ -11,7 +11,7 @@ const selector = { matchLabels: { a: 'b' } };
 const scaleTarget = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' };
 const storage = { resources: { requests: { storage: '1Gi' } } };
 const rules = [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] }];
-const hook = {
+const webhook = {
   name: 'a.b.c',
   clientConfig: { url: 'https://h/x' },
   sideEffects: 'None',
@@ -386,13 +386,13 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       'spec.signerName: Invalid value: "x": must be a fully qualified domain and path of the form \'example.com/signer-name\'',
     ],
   ],
-  ['validatingwebhookconfigurations', { webhooks: [hook] }, []],
+  ['validatingwebhookconfigurations', { webhooks: [webhook] }, []],
   [
     'mutatingwebhookconfigurations',
     {
       webhooks: [
         {
-          ...hook,
+          ...webhook,
           name: 'a.b',
           sideEffects: 'Some',
           timeoutSeconds: 31,
@@ -494,7 +494,7 @@ const kindOf = (resourceName: string) => {
 
 t.test('objects of each kind get the expected validation errors', async (t) => {
   for (const [resourceName, body, expectedErrors] of cases) {
-    const errors = findings(kindOf(resourceName), { metadata: { name: 'x' }, ...body });
+    const errors = validationErrors(kindOf(resourceName), { metadata: { name: 'x' }, ...body });
     t.strictSame(errors.sort(), [...expectedErrors].sort(), `${resourceName} ${JSON.stringify(body).slice(0, 100)}`);
   }
 });

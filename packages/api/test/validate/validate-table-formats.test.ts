@@ -9,16 +9,16 @@ const namedObject = (fields: object) => ({ metadata: { name: 'x' }, ...fields })
 const withSpec = (baseSpec: object) => (fields: object) => namedObject({ spec: { ...baseSpec, ...fields } });
 const containerPath = 'spec.containers[0]';
 const variable = (valueFrom: object) => ({ env: [{ name: 'E', valueFrom }] });
-const fromField = (fieldPath: string) => variable({ fieldRef: { fieldPath } });
+const envVarFromField = (fieldPath: string) => variable({ fieldRef: { fieldPath } });
 const mount = (overrides: object) => ({ volumeMounts: [{ name: 'v', mountPath: '/m', ...overrides }] });
 const sleep = (seconds: number) => ({ lifecycle: { preStop: { sleep: { seconds } } } });
 
 const containerRows: readonly Row[] = [
-  [fromField('status.podIPs')],
-  [fromField("metadata.annotations['Example.com/a']")],
-  [fromField('metadata.labels'), `${containerPath}.env[0].valueFrom.fieldRef.fieldPath: Unsupported value`],
+  [envVarFromField('status.podIPs')],
+  [envVarFromField("metadata.annotations['Example.com/a']")],
+  [envVarFromField('metadata.labels'), `${containerPath}.env[0].valueFrom.fieldRef.fieldPath: Unsupported value`],
   [
-    fromField('spec.x'),
+    envVarFromField('spec.x'),
     `${containerPath}.env[0].valueFrom.fieldRef.fieldPath: Invalid value: "spec.x": error converting`,
   ],
   [variable({ resourceFieldRef: { resource: 'limits.hugepages-2Mi' } })],
@@ -81,10 +81,10 @@ const templates: readonly Row[] = [
 
 const job = { template: { spec: { ...podSpec, restartPolicy: 'Never' } } };
 const rule = { verbs: ['get'], apiGroups: [''], resources: ['pods'], clusterScope: true };
-const flow = (fields: object) => ({
+const flowSchemaRules = (fields: object) => ({
   rules: [{ subjects: [{ kind: 'User', user: { name: 'u' } }], resourceRules: [{ ...rule, ...fields }] }],
 });
-const finalizers = (...names: string[]) => ({ metadata: { name: 'x', finalizers: names } });
+const withFinalizers = (...names: string[]) => ({ metadata: { name: 'x', finalizers: names } });
 const pvcSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
 
 const projectedVolume = (...paths: string[]) => ({
@@ -137,12 +137,12 @@ const tables: readonly Table[] = [
   [
     'configmaps',
     [
-      [finalizers('example.com/a', 'orphan')],
+      [withFinalizers('example.com/a', 'orphan')],
       [
-        finalizers('a'),
+        withFinalizers('a'),
         'metadata.finalizers[0]: Invalid value: "a": name is neither a standard finalizer name',
       ],
-      [finalizers('example.com/a b'), 'metadata.finalizers: Invalid value'],
+      [withFinalizers('example.com/a b'), 'metadata.finalizers: Invalid value'],
     ],
     namedObject,
   ],
@@ -220,9 +220,9 @@ const tables: readonly Table[] = [
   [
     'flowschemas',
     [
-      [flow({ verbs: ['*'] })],
-      [flow({ verbs: ['read'] }), 'spec.rules[0].resourceRules[0].verbs: Unsupported value'],
-      [flow({ clusterScope: false }), 'spec.rules[0].resourceRules[0].namespaces: Required value'],
+      [flowSchemaRules({ verbs: ['*'] })],
+      [flowSchemaRules({ verbs: ['read'] }), 'spec.rules[0].resourceRules[0].verbs: Unsupported value'],
+      [flowSchemaRules({ clusterScope: false }), 'spec.rules[0].resourceRules[0].namespaces: Required value'],
       [{ matchingPrecedence: 1 }, 'spec.matchingPrecedence: Invalid value: 1'],
     ],
     withSpec({ priorityLevelConfiguration: { name: 'p' } }),

@@ -2,11 +2,11 @@
 
 import t from 'tap';
 import { findResourceByName } from '../../src/index.js';
-import { findings, podWith } from '../support.js';
+import { validationErrors, podWith } from '../support.js';
 
 const required = 'requiredDuringSchedulingIgnoredDuringExecution';
 const terms = `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms`;
-const exists = (key: string) => ({ key, operator: 'Exists' });
+const keyExists = (key: string) => ({ key, operator: 'Exists' });
 const nodeAffinity = (...requirementsByTerm: object[][]) => ({
   affinity: {
     nodeAffinity: {
@@ -15,7 +15,7 @@ const nodeAffinity = (...requirementsByTerm: object[][]) => ({
   },
 });
 /** A pod with a scheduling gate. */
-const gated = (spec: object = {}) => podWith({ schedulingGates: [{ name: 'g' }], ...spec });
+const gatedPod = (spec: object = {}) => podWith({ schedulingGates: [{ name: 'g' }], ...spec });
 const immutableError = 'spec: Forbidden: pod updates may not change fields other than';
 const podAffinity = { affinity: { podAffinity: { [required]: [{ topologyKey: 'zone' }] } } };
 
@@ -28,7 +28,7 @@ const workload = (status: object) => ({
 const configMapWith = (finalizers: string[], data = {}) => ({ metadata: { name: 'x', finalizers }, data });
 const badHeaderProbe = { livenessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a b', value: '' }] } } };
 const serviceWith = (spec: object) => ({ metadata: { name: 's' }, spec: { ports: [{ port: 80 }], ...spec } });
-const event = (overrides: object) => ({
+const eventWith = (overrides: object) => ({
   metadata: { name: 'e', namespace: 'default' },
   eventTime: '2026-01-01T00:00:00.000000Z',
   type: 'Normal',
@@ -45,7 +45,7 @@ const event = (overrides: object) => ({
 type Row = readonly [name: string, kind: string, before: object, after: object, ...wrong: string[]];
 
 const rows: readonly Row[] = [
-  ['a gated pod may get a node selector', 'pods', gated(), podWith({ nodeSelector: { a: '1' } })],
+  ['a gated pod may get a node selector', 'pods', gatedPod(), podWith({ nodeSelector: { a: '1' } })],
   [
     'an ungated pod gets no node selector',
     'pods',
@@ -56,32 +56,32 @@ const rows: readonly Row[] = [
   [
     'the node selector of a gated pod allows only additions',
     'pods',
-    gated({ nodeSelector: { a: '1' } }),
-    gated({ nodeSelector: { a: '2' } }),
+    gatedPod({ nodeSelector: { a: '1' } }),
+    gatedPod({ nodeSelector: { a: '2' } }),
     'spec.nodeSelector: Invalid value: {"a":"2"}: only additions',
   ],
-  ['a gated pod may get a node affinity', 'pods', gated(), gated(nodeAffinity([exists('a')], [exists('b')]))],
+  ['a gated pod may get a node affinity', 'pods', gatedPod(), gatedPod(nodeAffinity([keyExists('a')], [keyExists('b')]))],
   [
     'a node affinity term may get another requirement',
     'pods',
-    gated(nodeAffinity([exists('a')])),
-    gated(nodeAffinity([exists('a'), exists('b')])),
+    gatedPod(nodeAffinity([keyExists('a')])),
+    gatedPod(nodeAffinity([keyExists('a'), keyExists('b')])),
   ],
   [
     'a node affinity term may not lose a requirement',
     'pods',
-    gated(nodeAffinity([exists('a')])),
-    gated(nodeAffinity([exists('b')])),
+    gatedPod(nodeAffinity([keyExists('a')])),
+    gatedPod(nodeAffinity([keyExists('b')])),
     `${terms}[0]: Invalid`,
   ],
   [
     'a node affinity may not get another term, which would allow more nodes',
     'pods',
-    gated(nodeAffinity([exists('a')])),
-    gated(nodeAffinity([exists('a')], [exists('b')])),
+    gatedPod(nodeAffinity([keyExists('a')])),
+    gatedPod(nodeAffinity([keyExists('a')], [keyExists('b')])),
     `${terms}: Invalid`,
   ],
-  ['a gated pod may not get a pod affinity', 'pods', gated(), gated(podAffinity), immutableError],
+  ['a gated pod may not get a pod affinity', 'pods', gatedPod(), gatedPod(podAffinity), immutableError],
   ['a stored invalid finalizer may stay', 'cm', configMapWith(['mine']), configMapWith(['mine'], { a: '' })],
   [
     'another invalid finalizer may not be added',
@@ -133,21 +133,21 @@ const rows: readonly Row[] = [
   [
     'an event may get a series',
     'events.events.k8s.io',
-    event({}),
-    event({ series: { count: 2, lastObservedTime: '2026-01-01T00:00:01.000000Z' } }),
+    eventWith({}),
+    eventWith({ series: { count: 2, lastObservedTime: '2026-01-01T00:00:01.000000Z' } }),
   ],
   [
     'a series has at least two events',
     'events.events.k8s.io',
-    event({}),
-    event({ series: { count: 1, lastObservedTime: '2026-01-01T00:00:01.000000Z' } }),
+    eventWith({}),
+    eventWith({ series: { count: 1, lastObservedTime: '2026-01-01T00:00:01.000000Z' } }),
     'series.count: Invalid value',
   ],
   [
     'an event may not get a note',
     'events.events.k8s.io',
-    event({}),
-    event({ note: 'n' }),
+    eventWith({}),
+    eventWith({ note: 'n' }),
     'message: Invalid value: "n": field is immutable',
   ],
 ];
@@ -157,7 +157,7 @@ for (const [name, resource, oldObject, newObject, ...expectedErrors] of rows)
     const kind = findResourceByName(resource);
     if (kind === undefined) throw new Error(`no kind ${resource}`);
     // A row that expects a status error is validated as an update of the status subresource.
-    const errorPrefixes = findings(kind, newObject, oldObject, expectedErrors[0]?.startsWith('status.') ? 'status' : '').map(
+    const errorPrefixes = validationErrors(kind, newObject, oldObject, expectedErrors[0]?.startsWith('status.') ? 'status' : '').map(
       (text, index) => text.slice(0, expectedErrors[index]?.length),
     );
     t.strictSame(errorPrefixes, expectedErrors);

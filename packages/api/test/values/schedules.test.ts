@@ -1,12 +1,12 @@
 import t from 'tap';
 import { knownKind } from '../../src/index.js';
-import { findings } from '../support.js';
+import { validationErrors } from '../support.js';
 
 const jobPodTemplate = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 
 t.test('validation of CronJob schedules', async (t) => {
   const scheduleErrors = (schedule: string) =>
-    findings(knownKind('batch', 'v1', 'CronJob'), {
+    validationErrors(knownKind('batch', 'v1', 'CronJob'), {
       metadata: { name: 'x' },
       spec: { schedule, jobTemplate: { spec: { template: jobPodTemplate } } },
     }).map((message) => message.replace(/^spec.schedule: Invalid value: ".*?": /, ''));

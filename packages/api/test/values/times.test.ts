@@ -22,7 +22,7 @@ const cases: readonly (readonly [text: string, time: string | undefined, micro: 
 
 for (const [text, expectedTime, micro] of cases) {
   t.test(`decoding of the timestamp '${text}'`, async (t) => {
-    const decoded = (kind: KindInfo, body: object) => {
+    const tryDecode = (kind: KindInfo, body: object) => {
       try {
         return decodeObject(kind, body).object;
       } catch (error) {
@@ -31,8 +31,8 @@ for (const [text, expectedTime, micro] of cases) {
       }
     };
     const metadata = { name: 'x', creationTimestamp: text };
-    t.equal(decoded(configMapKind, { metadata })?.metadata.creationTimestamp, expectedTime);
-    const lease = decoded(leaseKind, { metadata: { name: 'x' }, spec: { renewTime: text } });
+    t.equal(tryDecode(configMapKind, { metadata })?.metadata.creationTimestamp, expectedTime);
+    const lease = tryDecode(leaseKind, { metadata: { name: 'x' }, spec: { renewTime: text } });
     t.equal(JSON.stringify(lease?.spec), micro === undefined ? undefined : `{"renewTime":"${micro}"}`);
   });
 }

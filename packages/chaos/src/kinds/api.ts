@@ -6,12 +6,12 @@ import {
   apiVerbs,
   possibleVerbs,
 } from '../api-fault.js';
-import { ArgumentError, canonicalName, hyphenated } from '../arguments.js';
+import { ArgumentError, canonicalName, toKebabCase } from '../arguments.js';
 import type { FaultType } from '../fault-type.js';
 import { FaultError, type FieldReader, faultLimits, namespacePattern, show } from '../fields.js';
 import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
-import { flag, arraySchema, stringSchema, whole } from '../schema.js';
+import { booleanSchema, arraySchema, stringSchema, whole } from '../schema.js';
 import { trafficCarriers, trafficEffects } from '../traffic.js';
 
 type EffectSettings = Pick<
@@ -46,7 +46,7 @@ export const apiFaultType: FaultType<ApiFault> = {
       1,
       'For the effect staleList: a resourceVersion. Default: the current one at the time of injection.',
     ),
-    anyVersion: flag('For the effect staleList: treats consistent lists like those with resourceVersion=0.'),
+    anyVersion: booleanSchema('For the effect staleList: treats consistent lists like those with resourceVersion=0.'),
   },
   rules: [
     {
@@ -87,7 +87,7 @@ export const apiFaultType: FaultType<ApiFault> = {
     toFields(positionals, { objectName, ...otherOptions }) {
       const effect = canonicalName(apiEffects, positionals.join(' '));
       if (!apiEffects.some((candidate) => candidate === effect))
-        throw new ArgumentError(`api needs one effect after it: ${apiEffects.map(hyphenated).join(', ')}`);
+        throw new ArgumentError(`api needs one effect after it: ${apiEffects.map(toKebabCase).join(', ')}`);
       return { effect, ...otherOptions, name: objectName };
     },
   },
@@ -110,11 +110,11 @@ export const apiFaultType: FaultType<ApiFault> = {
       input.choice('effect', 'Effect', apiEffects),
       {
         ...input.choice('code', 'Status', apiFaultCodes.map(String)),
-        effects: ['fail'],
+        shownForEffects: ['fail'],
         toFaultFields: (typed) => ({ code: Number(typed) }),
       },
-      { ...input.number('delayMs', 'Time', 'ms', '2000'), effects: ['delay', 'lagWatch', 'holdWatch'] },
-      { ...input.number('revision', 'Revision', ''), effects: ['staleList'] },
+      { ...input.number('delayMs', 'Time', 'ms', '2000'), shownForEffects: ['delay', 'lagWatch', 'holdWatch'] },
+      { ...input.number('revision', 'Revision', ''), shownForEffects: ['staleList'] },
       input.number('skip', 'Skip first', ''),
       input.number('count', 'How many', ''),
     ],
@@ -127,18 +127,18 @@ function parseApiFault(fields: FieldReader): ApiFault {
   const fault: ApiFault = {
     kind: 'api',
     ...effect,
-    ...fields.filter('user', 'the name of a user'),
-    ...fields.filter('group', 'the name of a group of users'),
-    ...fields.filter('serviceAccount', 'NAMESPACE/NAME, such as shop/operator', /^[-a-z0-9]+\/[-a-z0-9.]+$/),
-    ...fields.filter('userAgent', 'a User-Agent prefix'),
+    ...fields.readFilter('user', 'the name of a user'),
+    ...fields.readFilter('group', 'the name of a group of users'),
+    ...fields.readFilter('serviceAccount', 'NAMESPACE/NAME, such as shop/operator', /^[-a-z0-9]+\/[-a-z0-9.]+$/),
+    ...fields.readFilter('userAgent', 'a User-Agent prefix'),
     ...parseVerbs(fields, effect),
-    ...fields.filter(
+    ...fields.readFilter(
       'resource',
       'a lowercase plural, such as pods, deployments.apps or widgets/status',
       resourcePattern,
     ),
-    ...fields.filter('namespace', 'the name of a namespace', namespacePattern),
-    ...fields.filter('name', 'an object name, or a prefix followed by *', /^([^*]+\*?|\*)$/),
+    ...fields.readFilter('namespace', 'the name of a namespace', namespacePattern),
+    ...fields.readFilter('name', 'an object name, or a prefix followed by *', /^([^*]+\*?|\*)$/),
     ...fields.whole('skip', { least: 0, most: faultLimits.requestsMax }),
     ...fields.whole('count', { least: 1, most: faultLimits.requestsMax }),
   };
@@ -169,9 +169,9 @@ function parseEffect(fields: FieldReader): EffectSettings {
     effect,
     ...(effect === 'fail' ? { code: fields.readChoice('code', apiFaultCodes) } : {}),
     ...fields.whole('retryAfterSeconds', { least: 1, most: faultLimits.delayMsMax / 1_000 }),
-    ...fields.duration('delay', { least: 1, most: faultLimits.delayMsMax }),
+    ...fields.readDuration('delay', { least: 1, most: faultLimits.delayMsMax }),
     ...fields.whole('revision', { least: 1, most: Number.MAX_SAFE_INTEGER }),
-    ...(fields.flag('anyVersion') ? { anyVersion: true as const } : {}),
+    ...(fields.readFlag('anyVersion') ? { anyVersion: true as const } : {}),
   };
   const onlyFor = (field: string, use: string) => new FaultError(fields.pathOf(field), `is only for ${use}`);
   const needsDelay = effect === 'delay' || effect === 'lagWatch';

@@ -19,7 +19,7 @@ export const clockFaultType: FaultType<ClockFault> = {
   kind: 'clock',
   parse(fields) {
     const target = fields.readTarget('target');
-    const { skewMs } = fields.duration('skew', {
+    const { skewMs } = fields.readDuration('skew', {
       least: -faultLimits.skewMsMax,
       most: faultLimits.skewMsMax,
     });
@@ -35,7 +35,7 @@ export const clockFaultType: FaultType<ClockFault> = {
     return `clock of ${fault.target}: ${offset} ${fault.skewMs < 0 ? 'behind' : 'ahead'}`;
   },
   effects: ({ kind, target, skewMs }, cluster) =>
-    cluster.healable(target).map((instance) => ({ kind, at: instance, skewMs })),
+    cluster.healableInstances(target).map((instance) => ({ kind, at: instance, skewMs })),
   warnings: ({ target }) =>
     (kindOf(target) ?? target) === 'kubelet'
       ? ["only the kubelet's clock is wrong: pods keep the correct time"]

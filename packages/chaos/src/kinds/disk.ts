@@ -4,7 +4,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
-import { flag, durationSchema } from '../schema.js';
+import { booleanSchema, durationSchema } from '../schema.js';
 
 /** A fault that slows down a component's fsync calls, or fails its writes as if the disk were full. */
 export interface DiskFault extends WithDuration, DiskDisturbance {
@@ -12,12 +12,12 @@ export interface DiskFault extends WithDuration, DiskDisturbance {
   readonly target: string;
 }
 
-export const disk: FaultType<DiskFault> = {
+export const diskFaultType: FaultType<DiskFault> = {
   kind: 'disk',
   parse(fields) {
     const target = fields.readTarget('target');
-    const full = fields.flag('full');
-    const slow = fields.duration('fsyncDelay', { most: faultLimits.delayMsMax });
+    const full = fields.readFlag('full');
+    const slow = fields.readDuration('fsyncDelay', { most: faultLimits.delayMsMax });
     if (!full && slow.fsyncDelayMs === undefined)
       throw new FaultError(
         fields.pathOf('fsyncDelay'),
@@ -31,14 +31,14 @@ export const disk: FaultType<DiskFault> = {
     return `disk of ${fault.target}: ${[...slow, ...(fault.full === true ? ['full'] : [])].join(', ')}`;
   },
   effects: ({ kind, target, durationMs, ...fault }, cluster) =>
-    cluster.healable(target).map((instance) => ({ kind, at: instance, fault })),
+    cluster.healableInstances(target).map((instance) => ({ kind, at: instance, fault })),
   warnings: ({ target }) =>
     (kindOf(target) ?? target) === 'kubelet'
       ? ["only the kubelet's own writes are affected: disk faults do not reach pod volumes"]
       : [],
   properties: {
     fsyncDelay: durationSchema('For a disk: each fsync takes this much longer. Examples:'),
-    full: flag('For a disk: no space is left.'),
+    full: booleanSchema('For a disk: no space is left.'),
   },
   command: {
     options: [

@@ -14,14 +14,14 @@ export interface DnsFault extends WithDuration, DnsDisturbance {
   readonly target: string;
 }
 
-const dnsTexts: Readonly<Record<NonNullable<DnsFault['answer']>, string>> = {
+const responseDescriptions: Readonly<Record<NonNullable<DnsFault['answer']>, string>> = {
   none: 'missing',
   SERVFAIL: 'SERVFAIL',
   NXDOMAIN: 'NXDOMAIN',
   wrong: 'a wrong address',
 };
 
-export const dns: FaultType<DnsFault> = {
+export const dnsFaultType: FaultType<DnsFault> = {
   kind: 'dns',
   parse(fields) {
     const target = fields.readTarget('target');
@@ -30,7 +30,7 @@ export const dns: FaultType<DnsFault> = {
         fields.pathOf('target'),
         `must be a DNS server (dns-0), or dns for all of them, not ${target}`,
       );
-    const delay = fields.duration('delay', { most: faultLimits.delayMsMax });
+    const delay = fields.readDuration('delay', { most: faultLimits.delayMsMax });
     const names = fields.readNames('names', faultLimits.namesMax, 'names: [db, api.example.com]');
     const answerText = fields.readString('answer');
     const answer = dnsAnswers.find((candidate) => candidate === answerText);
@@ -55,12 +55,12 @@ export const dns: FaultType<DnsFault> = {
   describe(fault) {
     const { target, delayMs, answer, names = [] } = fault;
     const late = delayMs === undefined ? [] : [`${formatDuration(delayMs)} late`];
-    const effects = [...late, ...(answer === undefined ? [] : [dnsTexts[answer]])];
-    const forNames = names.length === 0 ? '' : ` for ${names.join(', ')}`;
-    return `answers of ${target}${forNames}: ${effects.join(', ')}`;
+    const effectTexts = [...late, ...(answer === undefined ? [] : [responseDescriptions[answer]])];
+    const namesSuffix = names.length === 0 ? '' : ` for ${names.join(', ')}`;
+    return `answers of ${target}${namesSuffix}: ${effectTexts.join(', ')}`;
   },
   effects: ({ kind, target, durationMs, ...fault }, cluster) =>
-    cluster.healable(target).map((instance) => ({ kind, at: instance, fault })),
+    cluster.healableInstances(target).map((instance) => ({ kind, at: instance, fault })),
   properties: {
     answer: {
       type: 'string',

@@ -33,7 +33,7 @@ export const isolate: FaultType<IsolateFault> = {
     kind: 'isolate',
     target: requireTargetOf(fields.take('target'), fields.pathOf('target'), ['nodes', 'pods']),
     ...(fields.take('from') === undefined ? {} : { from: fields.readChoice('from', ['api'] as const) }),
-    ...(fields.flag('oneWay') ? { oneWay: true } : {}),
+    ...(fields.readFlag('oneWay') ? { oneWay: true } : {}),
   }),
   describe: ({ target, from, oneWay }) =>
     `isolate ${target}${from === 'api' ? ' from the API' : ''}${oneWay === true ? ' (outgoing only)' : ''}`,

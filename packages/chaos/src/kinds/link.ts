@@ -4,7 +4,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
-import { flag, arraySchema, rate, stringSchema, durationSchema } from '../schema.js';
+import { booleanSchema, arraySchema, rate, stringSchema, durationSchema } from '../schema.js';
 
 /**
  * Disturbs messages that `from` sends to `to`; `*` means every component. Loss, duplication and reordering
@@ -25,11 +25,11 @@ export interface LinkFault extends WithDuration, LinkDisturbance {
 export const link: FaultType<LinkFault> = {
   kind: 'link',
   parse(fields) {
-    const blocked = fields.flag('blocked');
+    const blocked = fields.readFlag('blocked');
     const messages = fields.readNames('messages', faultLimits.messagesMax);
-    const effects: LinkDisturbance = {
-      ...fields.duration('delay', { most: faultLimits.delayMsMax }),
-      ...fields.duration('jitter', { most: faultLimits.delayMsMax }),
+    const disturbance: LinkDisturbance = {
+      ...fields.readDuration('delay', { most: faultLimits.delayMsMax }),
+      ...fields.readDuration('jitter', { most: faultLimits.delayMsMax }),
       ...fields.rate('lossRate'),
       ...fields.rate('duplicateRate'),
       ...fields.rate('reorderRate'),
@@ -39,12 +39,12 @@ export const link: FaultType<LinkFault> = {
     const from = fields.readLinkEndpoint('from');
     const to = fields.readLinkEndpoint('to');
     if (from === to && from !== '*') throw new FaultError(fields.pathOf('to'), `${to} has no link to itself`);
-    if (Object.keys(effects).length === 0)
+    if (Object.keys(disturbance).length === 0)
       throw new FaultError(
         fields.pathOf('blocked'),
         'this fault has no effect: set delay, jitter, lossRate, duplicateRate, reorderRate, bandwidth or blocked',
       );
-    return { kind: 'link', from, to, ...effects, ...(messages === undefined ? {} : { messages }) };
+    return { kind: 'link', from, to, ...disturbance, ...(messages === undefined ? {} : { messages }) };
   },
   describe: (fault) => `link ${fault.from} -> ${fault.to}: ${describeDisturbance(fault)}`,
   effects({ kind, from: senders, to: receivers, durationMs, messages, ...disturbance }, cluster) {
@@ -70,7 +70,7 @@ export const link: FaultType<LinkFault> = {
     duplicateRate: rate('For a link: the fraction of datagrams, from 0 to 1.'),
     reorderRate: rate('For a link: the fraction of datagrams, from 0 to 1.'),
     bandwidth: stringSchema('For link and podLink: the bandwidth limit, such as 64KB/s or 1MiB/s.'),
-    blocked: flag('For a link: all messages are lost, or those listed in `messages`.'),
+    blocked: booleanSchema('For a link: all messages are lost, or those listed in `messages`.'),
     messages: arraySchema(
       { type: 'string' },
       faultLimits.messagesMax,
@@ -135,7 +135,7 @@ export const link: FaultType<LinkFault> = {
 
 function describeDisturbance(fault: LinkFault): string {
   const { messages } = fault;
-  const effects = [
+  const effectTexts = [
     fault.blocked === true ? (messages === undefined ? 'nothing passes' : 'dropped') : undefined,
     fault.delayMs === undefined ? undefined : `${formatDuration(fault.delayMs)} late`,
     fault.jitterMs === undefined ? undefined : `up to ${formatDuration(fault.jitterMs)} of jitter`,
@@ -144,5 +144,5 @@ function describeDisturbance(fault: LinkFault): string {
     fault.reorderRate === undefined ? undefined : `${formatRate(fault.reorderRate)} reordered`,
     fault.bandwidthBytesPerSecond === undefined ? undefined : formatBandwidth(fault.bandwidthBytesPerSecond),
   ].filter((effect) => effect !== undefined);
-  return `${messages === undefined ? '' : `${messages.join(', ')} `}${effects.join(', ')}`;
+  return `${messages === undefined ? '' : `${messages.join(', ')} `}${effectTexts.join(', ')}`;
 }

@@ -68,7 +68,7 @@ function hasAllOfKind(instances: readonly string[], kind: string, cluster: Resol
 
 function rangesOf(instances: readonly string[], cluster: Resolver): string[] {
   return nodesAmong(instances).flatMap((node) => {
-    const facts = requireLookupResults(cluster).facts(node);
+    const facts = requireLookupResults(cluster).nodeFacts(node);
     return typeof facts === 'string' ? [] : facts.ranges;
   });
 }

@@ -5,7 +5,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { parsePlacementTarget, requireTargetOf } from '../place.js';
-import { flag, arraySchema } from '../schema.js';
+import { booleanSchema, arraySchema } from '../schema.js';
 import { componentsOnNode, componentsOnNodeNetwork, requireAbility, resolveInstances } from '../site.js';
 import { nodesAmong, podCuts, podCutWarnings } from './partition-pods.js';
 
@@ -39,8 +39,8 @@ export const partition: FaultType<PartitionFault> = {
     const allTargets = parsedGroups.flat();
     const duplicate = allTargets.find((name, index) => allTargets.indexOf(name) !== index);
     if (duplicate !== undefined) throw new FaultError(path, `${duplicate} is in two groups`);
-    const oneWay = fields.flag('oneWay');
-    const wholeNode = fields.flag('wholeNode') || allTargets.some(isPlacementTarget);
+    const oneWay = fields.readFlag('oneWay');
+    const wholeNode = fields.readFlag('wholeNode') || allTargets.some(isPlacementTarget);
     return {
       kind: 'partition',
       groups: parsedGroups,
@@ -96,7 +96,7 @@ export const partition: FaultType<PartitionFault> = {
       faultLimits.groupsMax,
       'For a partition.',
     ),
-    oneWay: flag(
+    oneWay: booleanSchema(
       'For a partition: only messages from the first group to the others are lost. Between pods: only from `from` to `to`.',
     ),
   },

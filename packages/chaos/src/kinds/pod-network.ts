@@ -8,7 +8,7 @@ import { input } from '../form.js';
 import type { PodNetworkFault, PodSet } from '../pod-fault.js';
 import { describePodSet, parsePodSet } from '../pod-set.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
-import { flag } from '../schema.js';
+import { booleanSchema } from '../schema.js';
 import { podsByNode, requireLookupResults } from '../site.js';
 import { trafficCarriers, trafficEffects } from '../traffic.js';
 
@@ -57,7 +57,7 @@ export const podDelay: FaultType<PodNetworkFault> = {
   kind: 'podDelay',
   parse(fields) {
     const sides = parseSides(fields);
-    const { delayMs } = fields.duration('delay', { least: 1, most: faultLimits.delayMsMax });
+    const { delayMs } = fields.readDuration('delay', { least: 1, most: faultLimits.delayMsMax });
     if (delayMs === undefined) throw new FaultError(fields.pathOf('delay'), 'must be a duration such as 200ms');
     return { kind: 'podDelay', ...sides, delayMs };
   },
@@ -90,11 +90,11 @@ export const podLink: FaultType<PodNetworkFault> = {
   parse(fields) {
     const sides = parseSides(fields);
     const disturbance = {
-      ...fields.duration('delay', { most: faultLimits.delayMsMax }),
-      ...fields.duration('jitter', { most: faultLimits.delayMsMax }),
+      ...fields.readDuration('delay', { most: faultLimits.delayMsMax }),
+      ...fields.readDuration('jitter', { most: faultLimits.delayMsMax }),
       ...fields.rate('lossRate'),
       ...fields.readBandwidth(),
-      ...(fields.flag('reset') ? { reset: true } : {}),
+      ...(fields.readFlag('reset') ? { reset: true } : {}),
     };
     if (Object.values(disturbance).some(Boolean)) return { kind: 'podLink', ...sides, ...disturbance };
     throw new FaultError(
@@ -114,7 +114,7 @@ export const podLink: FaultType<PodNetworkFault> = {
       return trafficEffects(fault, cluster.instanceNames, sides);
     throw new FaultError('fault.to', `must select different pods than ${describePodSet(fault.from)}`);
   },
-  properties: { reset: flag('For podLink: resets TCP connections when they send data.') },
+  properties: { reset: booleanSchema('For podLink: resets TCP connections when they send data.') },
   command: {
     options: [['--reset', 'pod-link: reset TCP connections when they send data']],
     examples: ['pod-link role=primary app=db --loss 10% --jitter 50ms'],
@@ -156,7 +156,7 @@ function parseSides(fields: FieldReader): Pick<PodNetworkFault, 'from' | 'to' | 
   const to = parsePodSet(fields.take('to'), fields.pathOf('to'));
   if (from.name !== undefined && from.name === to.name && from.namespace === to.namespace)
     throw new FaultError(fields.pathOf('to'), `must select different pods than ${describePodSet(from)}`);
-  return { from, to, ...(fields.flag('oneWay') ? { oneWay: true } : {}) };
+  return { from, to, ...(fields.readFlag('oneWay') ? { oneWay: true } : {}) };
 }
 
 function describe(fault: PodNetworkFault): string {
@@ -164,12 +164,12 @@ function describe(fault: PodNetworkFault): string {
     linkSegmentOf(fault);
   if (blocks === 'connections')
     return `partition pods ${[fault.from, fault.to].map(describePodSet).join(oneWay ? ' -x-> ' : ' | ')}`;
-  const effects = [
+  const effectTexts = [
     delayMs && `${formatDuration(delayMs)} late`,
     jitterMs && `up to ${formatDuration(jitterMs)} of jitter`,
     lossRate && `${formatRate(lossRate)} lost`,
     Number.isFinite(bandwidthBytesPerSecond) && formatBandwidth(bandwidthBytesPerSecond),
     reset && 'connections are reset',
   ];
-  return `pods ${podScope.text(fault)}: ${effects.filter(Boolean).join(', ')}`;
+  return `pods ${podScope.text(fault)}: ${effectTexts.filter(Boolean).join(', ')}`;
 }

@@ -32,7 +32,7 @@ export const powerOff: FaultType<PowerOffFault> = {
   effects({ target }, cluster) {
     const nodes = resolveInstances(cluster, target);
     const ranges = nodes.flatMap((node) => requireAbility(cluster, node, 'cut').ranges);
-    const effectsOn = (node: string): Effect[] => [
+    const effectsOnNode = (node: string): Effect[] => [
       { kind: 'node', at: node, fault: { action: 'powerOff' } },
       ...nodeControllerCuts(cluster, node),
       ...componentsOnNodeNetwork(cluster, node).map(
@@ -40,7 +40,7 @@ export const powerOff: FaultType<PowerOffFault> = {
       ),
     ];
     return [
-      ...nodes.flatMap(effectsOn),
+      ...nodes.flatMap(effectsOnNode),
       ...proxyCuts(cluster, { from: { ranges }, to: allAddresses }, false),
     ];
   },

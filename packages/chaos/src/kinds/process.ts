@@ -3,7 +3,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError } from '../fields.js';
 import { input } from '../form.js';
 import { parsePlacementTarget, requireTargetOf, selectsNodes, selectsPods } from '../place.js';
-import { flag } from '../schema.js';
+import { booleanSchema } from '../schema.js';
 import {
   componentsOnNode,
   componentsOnNodeNetwork,
@@ -30,7 +30,7 @@ export interface ProcessFault extends WithDuration {
 
 const wholeNodeInput = input.flag('wholeNode', 'The whole node, with its pods');
 
-const forms = {
+const formsByKind = {
   kill: {
     title: 'Kill',
     description: 'Kills the process with SIGKILL. The supervisor restarts it.',
@@ -79,7 +79,7 @@ export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault>
             takesPods ? ['components', 'nodes', 'pods'] : ['components', 'nodes'],
           );
     const isWholeNode =
-      fields.flag('wholeNode') || (parsePlacementTarget(target) !== undefined && selectsNodes(target));
+      fields.readFlag('wholeNode') || (parsePlacementTarget(target) !== undefined && selectsNodes(target));
     if (isWholeNode && !selectsNodes(target))
       throw new FaultError(fields.pathOf('wholeNode'), `is only for a node (node-1), not for ${target}`);
     return { kind, target, ...(isWholeNode ? { wholeNode: true } : {}) };
@@ -95,8 +95,8 @@ export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault>
     const { target } = fault;
     if (selectsPods(target)) return podEffects(fault, cluster);
     const needsHealing = (kind === 'stop' || kind === 'pause') && parsePlacementTarget(target) === undefined;
-    const instances = needsHealing ? cluster.healable(target) : resolveInstances(cluster, target);
-    return instances.flatMap((name) => effectsAt(name, fault, cluster));
+    const instances = needsHealing ? cluster.healableInstances(target) : resolveInstances(cluster, target);
+    return instances.flatMap((name) => instanceEffects(name, fault, cluster));
   },
   warnings({ target, wholeNode, durationMs }, cluster) {
     if (kind === 'kill' && wholeNode !== true && durationMs !== undefined)
@@ -109,12 +109,12 @@ export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault>
       : [];
   },
   properties: {
-    wholeNode: flag(
+    wholeNode: booleanSchema(
       'For processes and partitions: affects the kubelet, the kube-proxy and the pods of the node.',
     ),
   },
   command,
-  form: { ...forms[kind], submitText: ({ target }) => `${forms[kind].title} ${target}` },
+  form: { ...formsByKind[kind], submitText: ({ target }) => `${formsByKind[kind].title} ${target}` },
 });
 
 function podEffects({ kind, target, durationMs }: ProcessFault, cluster: Resolver): Effect[] {
@@ -131,8 +131,8 @@ function podEffects({ kind, target, durationMs }: ProcessFault, cluster: Resolve
 
 function pauseWarnings(node: string, cluster: Resolver): string[] {
   const problem = unsupportedReason(cluster, node, 'freeze');
-  const exclusive = componentsOnNodeNetwork(cluster, node);
-  const shared = componentsOnNode(cluster, node).filter((name) => !exclusive.includes(name));
+  const nodeOnlyComponents = componentsOnNodeNetwork(cluster, node);
+  const shared = componentsOnNode(cluster, node).filter((name) => !nodeOnlyComponents.includes(name));
   return [
     ...(problem === undefined ? [] : [`the pods may keep running: ${problem}`]),
     ...shared.map((name) => `${name} is paused too, and Service addresses that it holds hang for all nodes`),
@@ -140,7 +140,7 @@ function pauseWarnings(node: string, cluster: Resolver): string[] {
 }
 
 /** Returns the effects on one component instance. With `wholeNode`, they also cover the node's kube-proxy. */
-function effectsAt(
+function instanceEffects(
   name: string,
   { kind, target, wholeNode = false }: ProcessFault,
   cluster: Resolver,

@@ -12,7 +12,7 @@ export {
   type Value,
 } from './models.js';
 export { counterexampleHtml, counterexampleSvg } from './picture.js';
-export { checkReads, historyOf, type RevisionRead } from './reads.js';
+export { checkReads, mergeEventHistory, type RevisionRead } from './reads.js';
 export { checkRevisions, MonotonicReads, type RevisionEntry } from './revisions.js';
 export { omissions } from './shrink.js';
 export { type AcknowledgedWrite, checkWatches, type WatchedEvent, WatchRecord } from './watches.js';

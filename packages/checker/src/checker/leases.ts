@@ -30,7 +30,7 @@ export interface LeaseBounds {
    */
   readonly lateMs: number;
   /** How much too early a lease may expire, because clocks drift and the store counts in whole seconds. */
-  readonly earlyMs: number;
+  readonly earlyToleranceMs: number;
   /** When a fault began or ended, or a new leader was elected. */
   readonly disturbedAtMs: readonly number[];
 }
@@ -41,13 +41,13 @@ export interface LeaseBounds {
  */
 export function checkLeases(leases: readonly LeaseRecord[], bounds: LeaseBounds): string | undefined {
   for (const lease of leases) {
-    const violation = expiredEarly(lease, bounds) ?? expiredLate(lease, bounds);
+    const violation = checkEarlyExpiry(lease, bounds) ?? checkLateExpiry(lease, bounds);
     if (violation !== undefined) return `${lease.name} ${violation}`;
   }
   return undefined;
 }
 
-function expiredEarly(lease: LeaseRecord, { earlyMs }: LeaseBounds): string | undefined {
+function checkEarlyExpiry(lease: LeaseRecord, { earlyToleranceMs }: LeaseBounds): string | undefined {
   const { goneAtMs, revokedAtMs } = lease;
   if (goneAtMs === undefined || (revokedAtMs !== undefined && revokedAtMs <= goneAtMs)) return undefined;
   // A renewal whose response was lost proves nothing. An acknowledged renewal extends the lease at least from
@@ -57,21 +57,21 @@ function expiredEarly(lease: LeaseRecord, { earlyMs }: LeaseBounds): string | un
       .filter((renewal) => renewal.returnedAtMs <= goneAtMs)
       .map((renewal) => renewal.calledAtMs + renewal.ttlMs),
   );
-  if (goneAtMs >= earliestExpiryMs - earlyMs) return undefined;
+  if (goneAtMs >= earliestExpiryMs - earlyToleranceMs) return undefined;
   return `was gone at ${goneAtMs.toFixed(0)} ms; its last renewal lasts until ${earliestExpiryMs.toFixed(0)} ms at least`;
 }
 
-function expiredLate(lease: LeaseRecord, { lateMs, disturbedAtMs }: LeaseBounds): string | undefined {
+function checkLateExpiry(lease: LeaseRecord, { lateMs, disturbedAtMs }: LeaseBounds): string | undefined {
   for (const aliveAtMs of lease.seenAliveAtMs) {
     const renewals = lease.renewals.filter((renewal) => renewal.calledAtMs <= aliveAtMs);
     // A renewal that had no response at the time of the read may have taken effect at any later time.
     if (renewals.some((renewal) => renewal.returnedAtMs > aliveAtMs)) continue;
     const ttlMs = Math.max(...renewals.map((renewal) => renewal.ttlMs));
     const renewedAtMs = Math.max(...renewals.map((renewal) => renewal.returnedAtMs));
-    const disturbed = Math.max(0, ...disturbedAtMs.filter((atMs) => atMs <= aliveAtMs));
-    const latestExpiryMs = Math.max(renewedAtMs, disturbed) + ttlMs + lateMs;
+    const lastDisturbedAtMs = Math.max(0, ...disturbedAtMs.filter((atMs) => atMs <= aliveAtMs));
+    const latestExpiryMs = Math.max(renewedAtMs, lastDisturbedAtMs) + ttlMs + lateMs;
     if (aliveAtMs > latestExpiryMs)
-      return `was alive at ${aliveAtMs.toFixed(0)} ms; it was last renewed at ${renewedAtMs.toFixed(0)} ms for ${ttlMs} ms, last disturbed at ${disturbed.toFixed(0)} ms`;
+      return `was alive at ${aliveAtMs.toFixed(0)} ms; it was last renewed at ${renewedAtMs.toFixed(0)} ms for ${ttlMs} ms, last disturbed at ${lastDisturbedAtMs.toFixed(0)} ms`;
   }
   return undefined;
 }

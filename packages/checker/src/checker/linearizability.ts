@@ -114,12 +114,12 @@ interface Frame<State> {
   readonly entryIndex: number;
   /** The state before the operation was placed. */
   readonly state: State;
-  readonly highest: number;
+  readonly highestPlaced: number;
   /**
    * The operation was placed here without a need to try alternatives. If the search fails after it, every
    * other choice at this point fails too.
    */
-  readonly forced: boolean;
+  readonly isForced: boolean;
 }
 
 class Search<State, Operation> {
@@ -135,9 +135,9 @@ class Search<State, Operation> {
   readonly #nextNode: Int32Array;
   readonly #previous: Int32Array;
   readonly #placedBits: Uint32Array;
-  /** Every completed entry below `#lowest` is placed, and no completed entry above `#highest` is. */
+  /** Every completed entry below `#lowest` is placed, and no completed entry above `#highestPlaced` is. */
   #lowest = 0;
-  #highest = -1;
+  #highestPlaced = -1;
   #remaining: number;
   readonly #visitedConfigurations = new Set<string>();
   readonly #frames: Frame<State>[] = [];
@@ -231,13 +231,13 @@ class Search<State, Operation> {
     const isCompleted = entryIndex < this.#completedCount;
     if (unchanged && !isCompleted) return 'no';
     // A read that fits now can be placed now. A write that changes nothing here may still have to come later.
-    const forced = unchanged && !this.#model.isWrite(entry.operation);
-    const frame = { entryIndex, state: this.#state, highest: this.#highest, forced };
+    const isForced = unchanged && !this.#model.isWrite(entry.operation);
+    const frame = { entryIndex, state: this.#state, highestPlaced: this.#highestPlaced, isForced };
     this.#lift(entryIndex);
     const configuration = `${this.#placedKey()}|${key}`;
     if (this.#visitedConfigurations.has(configuration)) {
       this.#unlift(frame);
-      return forced ? 'dead' : 'no';
+      return isForced ? 'dead' : 'no';
     }
     this.#visitedConfigurations.add(configuration);
     this.#frames.push(frame);
@@ -253,7 +253,7 @@ class Search<State, Operation> {
     for (let frame = this.#frames.pop(); frame !== undefined; frame = this.#frames.pop()) {
       this.#unlift(frame);
       this.#state = frame.state;
-      if (!frame.forced) return this.#nextNode[1 + frame.entryIndex] ?? -1;
+      if (!frame.isForced) return this.#nextNode[1 + frame.entryIndex] ?? -1;
     }
     return undefined;
   }
@@ -273,7 +273,7 @@ class Search<State, Operation> {
     if (index >= this.#completedCount) return;
     this.#unlink(1 + this.#entries.length + index);
     this.#remaining -= 1;
-    this.#highest = Math.max(this.#highest, index);
+    this.#highestPlaced = Math.max(this.#highestPlaced, index);
     while (this.#lowest < this.#completedCount && this.#isPlaced(this.#lowest)) this.#lowest += 1;
   }
 
@@ -281,13 +281,13 @@ class Search<State, Operation> {
    * Must be called in the reverse order of `#lift`, so that each node finds the neighbours it had when it was
    * removed.
    */
-  #unlift({ entryIndex, highest }: Frame<State>): void {
+  #unlift({ entryIndex, highestPlaced }: Frame<State>): void {
     const wordIndex = entryIndex >>> 5;
     this.#placedBits[wordIndex] = (this.#placedBits[wordIndex] ?? 0) & ~(1 << (entryIndex & 31));
     if (entryIndex < this.#completedCount) {
       this.#relink(1 + this.#entries.length + entryIndex);
       this.#remaining += 1;
-      this.#highest = highest;
+      this.#highestPlaced = highestPlaced;
       this.#lowest = Math.min(this.#lowest, entryIndex);
     }
     this.#relink(1 + entryIndex);
@@ -312,14 +312,14 @@ class Search<State, Operation> {
   }
 
   /**
-   * A short, exact key of the set of placed entries. Only the part between `#lowest` and `#highest` and the
+   * A short, exact key of the set of placed entries. Only the part between `#lowest` and `#highestPlaced` and the
    * entries of unknown outcome vary.
    */
   #placedKey(): string {
     let key = this.#lowest.toString(36);
     for (
       let wordIndex = this.#lowest >>> 5;
-      wordIndex <= this.#highest >>> 5 && this.#highest >= this.#lowest;
+      wordIndex <= this.#highestPlaced >>> 5 && this.#highestPlaced >= this.#lowest;
       wordIndex += 1
     )
       key += `.${(this.#placedBits[wordIndex] ?? 0).toString(36)}`;

@@ -112,12 +112,12 @@ export const setModel: Model<readonly string[], SetOperation> = {
   step: (state, operation) => {
     if (operation.type === 'list')
       return operation.found.length === state.length &&
-        [...operation.found].sort().every((e, index) => e === state[index])
+        [...operation.found].sort().every((element, index) => element === state[index])
         ? state
         : undefined;
-    const has = state.includes(operation.element);
-    if (operation.type === 'add') return has ? state : [...state, operation.element].sort();
-    return has ? state.filter((element) => element !== operation.element) : state;
+    const hasElement = state.includes(operation.element);
+    if (operation.type === 'add') return hasElement ? state : [...state, operation.element].sort();
+    return hasElement ? state.filter((element) => element !== operation.element) : state;
   },
   stateKey: (state) => state.join('\u0000'),
   partition: (operation) => operation.set,

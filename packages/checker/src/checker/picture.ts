@@ -101,7 +101,7 @@ export function counterexampleSvg<State, Operation>(counterexample: Counterexamp
 <style>${svgStyle}</style>
 ${lanes.join('\n')}
 ${ticks(bars, x, height, startOf(counterexample.history))}
-${effectsSvg(counterexample, bars, x, y)}
+${stateChangesSvg(counterexample, bars, x, y)}
 ${bars.map((bar) => barSvg(bar, x, y, width)).join('\n')}
 ${orderSvg(counterexample, bars, x, y)}
 <text class="client" x="${leftMargin - 14}" y="${topMargin - 18}" text-anchor="end">state</text>
@@ -207,7 +207,7 @@ function linearizationPoints<State, Operation>(
 }
 
 /** Prints the state above each step that changed it, with a line down to that step. */
-function effectsSvg<State, Operation>(
+function stateChangesSvg<State, Operation>(
   counterexample: Counterexample<State, Operation>,
   bars: readonly Bar[],
   x: (column: number) => number,

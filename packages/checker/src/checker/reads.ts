@@ -54,7 +54,7 @@ function findMismatch(read: RevisionRead, state: ReadonlyMap<string, WatchedEven
  * All known events in order of their revisions. `completeTo` is the revision up to which a watch of all
  * keys has delivered everything.
  */
-export function historyOf(
+export function mergeEventHistory(
   watches: readonly WatchRecord[],
   writes: readonly AcknowledgedWrite[],
 ): { readonly events: readonly WatchedEvent[]; readonly completeTo: number } {

@@ -27,19 +27,19 @@ export function checkRevisions(entries: readonly RevisionEntry[]): string | unde
   const entriesByCallTime = [...entries].sort((a, b) => a.calledAtMs - b.calledAtMs);
   const entriesByReturnTime = [...entries].sort((a, b) => a.returnedAtMs - b.returnedAtMs);
   let returned = 0;
-  let highest: RevisionEntry | undefined;
+  let highestCompleted: RevisionEntry | undefined;
   for (const entry of entriesByCallTime) {
     for (
       let nextCompleted = entriesByReturnTime[returned];
       nextCompleted !== undefined && nextCompleted.returnedAtMs < entry.calledAtMs;
       nextCompleted = entriesByReturnTime[returned]
     ) {
-      if (highest === undefined || nextCompleted.revision > highest.revision) highest = nextCompleted;
+      if (highestCompleted === undefined || nextCompleted.revision > highestCompleted.revision) highestCompleted = nextCompleted;
       returned += 1;
     }
-    if (highest === undefined) continue;
-    if (entry.revision < highest.revision || (entry.changed && entry.revision === highest.revision))
-      return `${describeEntry(entry)} was called after ${describeEntry(highest)} was answered`;
+    if (highestCompleted === undefined) continue;
+    if (entry.revision < highestCompleted.revision || (entry.changed && entry.revision === highestCompleted.revision))
+      return `${describeEntry(entry)} was called after ${describeEntry(highestCompleted)} was answered`;
   }
   return undefined;
 }

@@ -85,11 +85,11 @@ class WorkloadClient {
     const { world, workload } = this.#dependencies;
     this.#operationCount += 1;
     const { register, read, set, txn, serializable } = workload.mix;
-    const draw = world.random.next() * (register + read + set + txn + serializable);
-    if (draw < register) await this.#operateOnRegister();
-    else if (draw < register + read) await this.#readRegister();
-    else if (draw < register + read + set) await this.#operateOnSet();
-    else if (draw < register + read + set + txn) await this.#txn();
+    const roll = world.random.next() * (register + read + set + txn + serializable);
+    if (roll < register) await this.#operateOnRegister();
+    else if (roll < register + read) await this.#readRegister();
+    else if (roll < register + read + set) await this.#operateOnSet();
+    else if (roll < register + read + set + txn) await this.#txn();
     else await this.#readSerializable();
   }
 
@@ -114,11 +114,11 @@ class WorkloadClient {
   async #operateOnRegister(): Promise<void> {
     const { name, world, recorder } = this.#dependencies;
     const key = this.#registerKey();
-    const draw = world.random.next();
+    const roll = world.random.next();
     const calledAtMs = world.clock.monotonicMs();
-    if (draw < 0.4) await this.#readRegister(key);
-    else if (draw < 0.75) {
-      const value = draw < 0.7 ? this.#uniqueValue() : undefined;
+    if (roll < 0.4) await this.#readRegister(key);
+    else if (roll < 0.75) {
+      const value = roll < 0.7 ? this.#uniqueValue() : undefined;
       const outcome = await this.#commit(`write ${key}`, [], [put(key, value)], [], calledAtMs);
       if (outcome === 'refused') return;
       this.#recordWrites(outcome, [[key, value]]);
@@ -151,9 +151,9 @@ class WorkloadClient {
     const calledAtMs = world.clock.monotonicMs();
     const outcome = await this.#commit(
       `swap ${key}`,
-      [equals(key, expected)],
+      [compareEquals(key, expected)],
       [put(key, value)],
-      [get(key)],
+      [readOperation(key)],
       calledAtMs,
     );
     if (outcome === 'refused') return;
@@ -174,9 +174,9 @@ class WorkloadClient {
   async #operateOnSet(): Promise<void> {
     const { name, world, recorder, workload } = this.#dependencies;
     const set = `${workload.prefix}set/${this.#currentGroup(recorder.setHistory)}`;
-    const draw = world.random.next();
+    const roll = world.random.next();
     const calledAtMs = world.clock.monotonicMs();
-    if (draw < 0.35) {
+    if (roll < 0.35) {
       const values = await this.#range(`${set}/`, false, true);
       if (values === undefined) return;
       const elements = [...values.keys()].map((key) => key.slice(set.length + 1));
@@ -185,7 +185,7 @@ class WorkloadClient {
       return;
     }
     const element = `e${world.random.int(workload.elements)}`;
-    const type = draw < 0.75 ? 'add' : 'remove';
+    const type = roll < 0.75 ? 'add' : 'remove';
     const key = `${set}/${element}`;
     const value = type === 'add' ? this.#uniqueValue() : undefined;
     const outcome = await this.#commit(`${type} ${key}`, [], [put(key, value)], [], calledAtMs);
@@ -206,7 +206,7 @@ class WorkloadClient {
     const firstKeyIndex = world.random.int(3);
     const keys = [`${group}/${firstKeyIndex}`, `${group}/${(firstKeyIndex + 1) % 3}`];
     const readAtMs = world.clock.monotonicMs();
-    const read = await this.#commit(`read ${group}`, [], keys.map(get), [], readAtMs);
+    const read = await this.#commit(`read ${group}`, [], keys.map(readOperation), [], readAtMs);
     if (typeof read === 'string') return;
     const valuesBefore = keys.map((key): [string, Value] => [key, valuesOf(read.response).get(key)]);
     const baseOperation = { type: 'txn' as const, group };
@@ -218,12 +218,12 @@ class WorkloadClient {
     });
     const puts = keys.map((key): [string, Value] => [key, this.#uniqueValue()]);
     const calledAtMs = world.clock.monotonicMs();
-    const compare = valuesBefore.map(([key, value]) => equals(key, value));
+    const compare = valuesBefore.map(([key, value]) => compareEquals(key, value));
     const outcome = await this.#commit(
       `txn ${group}`,
       compare,
       puts.map(([key, value]) => put(key, value)),
-      keys.map(get),
+      keys.map(readOperation),
       calledAtMs,
     );
     if (outcome === 'refused') return;
@@ -346,11 +346,11 @@ function put(key: string, value: Value): Operation {
     : { type: 'put', key: keyBytes, value: encoder.encode(value) };
 }
 
-function get(key: string): Operation {
+function readOperation(key: string): Operation {
   return { type: 'range', key: encoder.encode(key) };
 }
 
-function equals(key: string, value: Value): Compare {
+function compareEquals(key: string, value: Value): Compare {
   const keyBytes = encoder.encode(key);
   return value === undefined
     ? { key: keyBytes, target: 'version', result: 'equal', number: 0 }

@@ -10,7 +10,7 @@ import {
   describeCounterexample,
   findCounterexample,
   type HistoryEntry,
-  historyOf,
+  mergeEventHistory,
   type LeaseBounds,
   type Model,
   registerModel,
@@ -48,7 +48,7 @@ export function judge(recorder: Recorder, bounds: LeaseBounds, options: CheckOpt
     toFinding('watch', checkWatches(recorder.watches, recorder.writes)) ??
     toFinding(
       'reads at a revision',
-      checkReads(recorder.reads, historyOf(recorder.watches, recorder.writes)),
+      checkReads(recorder.reads, mergeEventHistory(recorder.watches, recorder.writes)),
     ) ??
     toFinding('leases', checkLeases(recorder.leases, bounds));
   const searches = [

@@ -39,11 +39,11 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
   const id = BigInt(1 + world.random.int(2 ** 40));
   const options = { deadlineMs };
   const grantedAtMs = now();
-  const granted = await attemptCall(recorder, store.leaseGrant({ id, ttl: ttlSeconds }, options));
-  if (typeof granted === 'string') return;
+  const grantResult = await attemptCall(recorder, store.leaseGrant({ id, ttl: ttlSeconds }, options));
+  if (typeof grantResult === 'string') return;
   const lease: LeaseRecord = {
     name: `lease ${leaseNumber} of ${name}`,
-    renewals: [{ calledAtMs: grantedAtMs, returnedAtMs: now(), ttlMs: granted.response.ttl * 1000 }],
+    renewals: [{ calledAtMs: grantedAtMs, returnedAtMs: now(), ttlMs: grantResult.response.ttl * 1000 }],
     revokedAtMs: undefined,
     seenAliveAtMs: [],
     goneAtMs: undefined,

@@ -40,7 +40,7 @@ export class Recorder {
   refusedCount = 0;
   readonly #monotonic = new MonotonicReads();
 
-  fail(property: string, message: string): void {
+  recordViolation(property: string, message: string): void {
     this.violation ??= { property, message };
   }
 
@@ -63,7 +63,7 @@ export class Recorder {
     this.reads.push({ client, matches, revision, found });
     if (session === undefined) return;
     const violation = this.#monotonic.check(`${client} at ${session}`, revision);
-    if (violation !== undefined) this.fail('monotonic reads', violation);
+    if (violation !== undefined) this.recordViolation('monotonic reads', violation);
   }
 
   /** Records the revision in the response of a linearizable operation. */

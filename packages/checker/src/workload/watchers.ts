@@ -45,7 +45,7 @@ export async function runWatcher(dependencies: WatcherDependencies): Promise<voi
     // a client requested that compaction.
     const nextRevision = record.completeRevision + 1;
     if (outcome.compactRevision > recorder.compactedTo || outcome.compactRevision <= nextRevision - 1) {
-      recorder.fail(
+      recorder.recordViolation(
         'watch',
         `${name} wanted revision ${nextRevision} and was told that all before ${outcome.compactRevision} is compacted; the highest requested compaction was ${recorder.compactedTo}`,
       );
@@ -77,17 +77,17 @@ type Outcome = 'left' | 'stopped' | { readonly compactRevision: number };
 async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord): Promise<Outcome> {
   const { world, store, watched, leaveAfterMsMax, stop, recorder, name } = dependencies;
   const key = encoder.encode(watched);
-  const disconnect = new AbortController();
-  const onStop = () => disconnect.abort();
+  const abortController = new AbortController();
+  const onStop = () => abortController.abort();
   stop.addEventListener('abort', onStop, { once: true });
   const timer =
     leaveAfterMsMax === undefined
       ? undefined
-      : world.timers.setTimeout(() => disconnect.abort(), world.random.next() * leaveAfterMsMax);
+      : world.timers.setTimeout(() => abortController.abort(), world.random.next() * leaveAfterMsMax);
   try {
     const watch = store.watch(
       { key, rangeEnd: prefixEnd(key), startRevision: record.completeRevision + 1 },
-      { signal: disconnect.signal },
+      { signal: abortController.signal },
     );
     for await (const { events, header, fragment } of watch) {
       const watchedEvents = events.map(
@@ -103,7 +103,7 @@ async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord)
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     if (error.code === 'compacted') return { compactRevision: error.compactRevision ?? 0 };
-    if (!disconnect.signal.aborted) recorder.fail('watch', `${name} ended: ${error.message}`);
+    if (!abortController.signal.aborted) recorder.recordViolation('watch', `${name} ended: ${error.message}`);
   } finally {
     timer?.cancel();
     stop.removeEventListener('abort', onStop);
@@ -148,7 +148,7 @@ export async function runCompactor(dependencies: CompactorDependencies): Promise
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       if (error.code === 'compacted' && (error.compactRevision ?? 0) > recorder.compactedTo)
-        recorder.fail(
+        recorder.recordViolation(
           'compaction',
           `${name}: ${error.message}; asked for was ${recorder.compactedTo} at most`,
         );

@@ -50,10 +50,10 @@ async function readCurrentContext(disk: Pick<Disk, 'readFile'>, path: string): P
   const contextName = textOf(config, 'current-context');
   if (contextName === undefined)
     throw configError("it has no current-context; 'kubectl config use-context' sets it");
-  const context = entryOf(config, 'context', contextName);
-  const cluster = entryOf(config, 'cluster', textOf(context, 'cluster') ?? '');
+  const context = findNamedEntry(config, 'context', contextName);
+  const cluster = findNamedEntry(config, 'cluster', textOf(context, 'cluster') ?? '');
   const userName = textOf(context, 'user');
-  const user = userName === undefined ? {} : entryOf(config, 'user', userName);
+  const user = userName === undefined ? {} : findNamedEntry(config, 'user', userName);
   for (const [field, remedy] of Object.entries(unsupported))
     if (user[field] || cluster[field]) throw configError(`"${field}" is not supported: ${remedy}`);
   const server = textOf(cluster, 'server') ?? '';
@@ -95,7 +95,7 @@ function textOf(fields: Fields, name: string): string | undefined {
   return value === '' ? undefined : value;
 }
 
-function entryOf(config: Fields, kind: 'context' | 'cluster' | 'user', name: string): Fields {
+function findNamedEntry(config: Fields, kind: 'context' | 'cluster' | 'user', name: string): Fields {
   const entries: unknown = config[`${kind}s`];
   const entry: unknown = Array.isArray(entries) ? entries.find((item) => item?.name === name) : undefined;
   if (!isObject(entry)) throw configError(`it has no ${kind} "${name}"`);

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 /** Longer lines of output are split. */
 const lineLengthMax = 8_192;
 /** How long to wait for more output after the program exits, in case its children keep the pipes open. */
-const drainMs = 200;
+const drainTimeoutMs = 200;
 /**
  * Wait this long before signalling the program. The supervisor may already have signalled the whole process
  * group, and a second SIGTERM makes Kubernetes' programs exit without releasing their Lease.
@@ -30,7 +30,7 @@ export interface Child {
   /** 0 if the program could not be started. */
   readonly pid: number;
   /** Resolves after the program's last output, with a text such as `ended with exit code 1`. */
-  readonly ended: Promise<string>;
+  readonly exited: Promise<string>;
   /** The program's resident memory; 0 if the system does not report it. */
   memoryBytes(): number;
   stop(): Promise<void>;
@@ -76,9 +76,9 @@ export async function startChild({ path, args, directory, env, output }: ChildOp
   watchdogProcess.stdin.on('error', () => undefined); // EPIPE: the watchdog was killed.
   for (const stream of [child.stdout, child.stderr]) readLines(stream, output);
   const pipesClosed = once(child, 'close');
-  const ended = once(child, 'exit').then(async ([code, signal]) => {
+  const exited = once(child, 'exit').then(async ([code, signal]) => {
     watchdogProcess.stdin.write('\n');
-    await Promise.race([pipesClosed, sleep(drainMs)]);
+    await Promise.race([pipesClosed, sleep(drainTimeoutMs)]);
     return signal === null ? `ended with exit code ${code}` : `ended by ${signal}`;
   });
   const stop = async () => {
@@ -86,10 +86,10 @@ export async function startChild({ path, args, directory, env, output }: ChildOp
       setTimeout(() => child.kill('SIGTERM'), signalDelayMs),
       setTimeout(() => child.kill('SIGKILL'), stopGraceMs),
     ];
-    await ended;
+    await exited;
     for (const timer of timers) clearTimeout(timer);
   };
-  return { pid, ended, stop, memoryBytes: () => residentBytes(pid) };
+  return { pid, exited, stop, memoryBytes: () => residentBytes(pid) };
 }
 
 function notStarted(error: NodeJS.ErrnoException): Child {
@@ -97,8 +97,8 @@ function notStarted(error: NodeJS.ErrnoException): Child {
     ENOENT: 'it is missing, or so is the interpreter or the C library that it needs',
     EACCES: 'it is not executable for this user',
   };
-  const ended = Promise.resolve(`cannot be started: ${reasons[error.code ?? ''] ?? error.message}`);
-  return { pid: 0, ended, stop: async () => undefined, memoryBytes: () => 0 };
+  const exited = Promise.resolve(`cannot be started: ${reasons[error.code ?? ''] ?? error.message}`);
+  return { pid: 0, exited, stop: async () => undefined, memoryBytes: () => 0 };
 }
 
 function readLines(stream: Readable, output: (line: string) => void): void {

@@ -18,7 +18,7 @@ const idleMs = 120_000;
 /** The same as the apiserver's request timeout. */
 const deadlineMs = 60_000;
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
-const forwardedHeaders = /^(accept|content-type|user-agent|if-none-match|impersonate-.+)$/;
+const forwardedHeaderPattern = /^(accept|content-type|user-agent|if-none-match|impersonate-.+)$/;
 
 export interface GatewayOptions {
   readonly transport: ApiTransport;
@@ -56,10 +56,10 @@ async function serve(
   incoming: IncomingMessage,
   response: ServerResponse,
 ) {
-  const disconnected = new AbortController();
-  response.on('close', () => disconnected.abort());
+  const clientDisconnect = new AbortController();
+  response.on('close', () => clientDisconnect.abort());
   try {
-    const request = { signal: disconnected.signal, ...(await readApiRequest(incoming, token)) };
+    const request = { signal: clientDisconnect.signal, ...(await readApiRequest(incoming, token)) };
     if (!isStream(request)) {
       const { code, headers, body } = await transport.request(request);
       response.writeHead(code, { ...headers, 'content-length': body.byteLength }).end(body);
@@ -68,10 +68,10 @@ async function serve(
     const stream = await transport.stream(request);
     response.writeHead(stream.code, stream.headers).flushHeaders();
     for await (const { bytes } of stream)
-      if (!response.write(bytes)) await once(response, 'drain', { signal: disconnected.signal });
+      if (!response.write(bytes)) await once(response, 'drain', { signal: clientDisconnect.signal });
     response.end();
   } catch (error) {
-    if (disconnected.signal.aborted) return;
+    if (clientDisconnect.signal.aborted) return;
     if (!(error instanceof ApiError)) throw error;
     // If a watch fails midway, end the response normally. The program then opens a new watch, which reaches
     // another apiserver.
@@ -90,7 +90,7 @@ async function readApiRequest(incoming: IncomingMessage, token: string): Promise
   if (method === undefined) throw statusErrors.badRequest(`the method ${incoming.method} is not passed on`);
   const headers: Record<string, string | string[]> = {};
   for (const [name, values = []] of Object.entries(incoming.headersDistinct))
-    if (forwardedHeaders.test(name))
+    if (forwardedHeaderPattern.test(name))
       headers[name] = name.startsWith('impersonate-') ? values : values.join(',');
   if (!tokensEqual(authorization.slice('Bearer '.length), token)) headers.authorization = authorization;
   const url = requestUrl(incoming);

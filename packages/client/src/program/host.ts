@@ -79,8 +79,8 @@ export function buildProgramArgs(options: Pick<HostOptions, 'program' | 'lease' 
   if (!isKubernetesProgram(program, lease)) return programArgs;
   const userFlags = new Set(programArgs.map((argument) => argument.split('=')[0]));
   // By default Kubernetes' programs listen on a fixed port of all addresses, so instances would collide.
-  const flags = { kubeconfig, 'secure-port': '0', 'bind-address': '127.0.0.1', ...kubernetesFlags };
-  const missingFlags = Object.entries(flags).filter(([flag]) => !userFlags.has(`--${flag}`));
+  const defaultFlags = { kubeconfig, 'secure-port': '0', 'bind-address': '127.0.0.1', ...kubernetesFlags };
+  const missingFlags = Object.entries(defaultFlags).filter(([flag]) => !userFlags.has(`--${flag}`));
   return [...missingFlags.map(([flag, value]) => `--${flag}=${value}`), ...programArgs];
 }
 
@@ -119,7 +119,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
   let [isStopping, wasReady] = [false, false];
   let failure: string | undefined;
   const failed = new Promise<Error>((resolve) => {
-    void child.ended.then(async (exitReason) => {
+    void child.exited.then(async (exitReason) => {
       const message = [`${program.path} ${exitReason}`, ...lastLines].join('\n');
       failure = message;
       lease.stop();

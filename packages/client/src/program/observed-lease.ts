@@ -33,8 +33,8 @@ export class ObservedLease {
   #lease: Lease | undefined;
   #usesElection = false;
   #hasLed = false;
-  #term: { readonly identity: string; readonly ending: AbortController } | undefined;
-  #expiry: Timer | undefined;
+  #term: { readonly identity: string; readonly controller: AbortController } | undefined;
+  #expiryTimer: Timer | undefined;
 
   constructor(options: ObservedLeaseOptions) {
     this.#options = options;
@@ -61,17 +61,17 @@ export class ObservedLease {
     if (this.#term !== undefined && this.#term.identity !== holder) this.#loseLease(undefined);
     if (holder === '' || method === 'GET' || method === 'DELETE') return response;
     if (this.#term === undefined) this.#startTerm(holder, previousLease);
-    this.#expiry?.cancel();
+    this.#expiryTimer?.cancel();
     const durationMs = durationMsOf(lease);
-    this.#expiry = this.#options.world.timers.setTimeout(() => this.#loseLease(durationMs), durationMs);
+    this.#expiryTimer = this.#options.world.timers.setTimeout(() => this.#loseLease(durationMs), durationMs);
     if (holderNameOf(lease) === this.#options.name) return response;
     return { ...response, body: (await this.#annotate(lease, holder)) ?? response.body };
   }
 
   /** Ends the current leadership term. Called when the program exits or loses the Lease. */
   stop(): void {
-    this.#expiry?.cancel();
-    this.#term?.ending.abort();
+    this.#expiryTimer?.cancel();
+    this.#term?.controller.abort();
     this.#term = undefined;
   }
 
@@ -89,8 +89,8 @@ export class ObservedLease {
       },
     );
     this.#hasLed = true;
-    this.#term = { identity, ending: new AbortController() };
-    void lead?.(this.#term.ending.signal);
+    this.#term = { identity, controller: new AbortController() };
+    void lead?.(this.#term.controller.signal);
   }
 
   #loseLease(expiredAfterMs: number | undefined): void {

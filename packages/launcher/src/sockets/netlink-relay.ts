@@ -17,7 +17,7 @@ export const relayEndType = 0xffff;
 
 const headerBytes = 128;
 const pathOffset = 8;
-const endBytes = 24;
+const endMessageBytes = 24;
 /** The kernel sends no larger datagrams. */
 const bufferBytes = 32_768;
 const AF_NETLINK = 16;
@@ -41,7 +41,7 @@ export function relayPlan(architecture: Architecture): Uint8Array {
   const plan = new Plan(architecture);
   const header = plan.allocate(new Uint8Array(headerBytes));
   const buffer = plan.allocate(new Uint8Array(bufferBytes));
-  const endMessage = plan.allocateWords(endBytes + relayEndType * 2 ** 32, 0, 0);
+  const endMessage = plan.allocateWords(endMessageBytes + relayEndType * 2 ** 32, 0, 0);
   const requestBytes = { address: header };
   const status = { address: endMessage + 16 };
   const socket = plan.variable();
@@ -49,7 +49,7 @@ export function relayPlan(architecture: Architecture): Uint8Array {
   const ownNamespace = open(plan, '/proc/self/ns/net', O.RDONLY);
   const output = plan.call('create a buffer', 'memfd_create', relayName, 0);
   const send = (address: number, bytes: Value) =>
-    exitUnlessAll(plan, plan.tryCall('write', output, address, bytes), bytes);
+    exitOnShortTransfer(plan, plan.tryCall('write', output, address, bytes), bytes);
   plan.loop(() => {
     receiveOrExit(plan, header, headerBytes);
     receiveOrExit(plan, buffer, requestBytes);
@@ -66,7 +66,7 @@ export function relayPlan(architecture: Architecture): Uint8Array {
       plan.whenEqual(status, -errno.AGAIN, () => plan.set(status, 0));
       plan.tryCall('close', socket);
     });
-    send(endMessage, endBytes);
+    send(endMessage, endMessageBytes);
     // Buffer the output until no request is pending, because waking Node.js costs more than producing a
     // response.
     const nextRequest = plan.tryCall('recvfrom', 0, header, 1, MSG.PEEK | MSG.DONTWAIT);
@@ -97,7 +97,7 @@ function openSocket(
 }
 
 function receiveOrExit(plan: Plan, address: number, bytes: number | Variable): void {
-  exitUnlessAll(plan, plan.tryCall('recvfrom', 0, address, bytes, MSG.WAITALL), bytes);
+  exitOnShortTransfer(plan, plan.tryCall('recvfrom', 0, address, bytes, MSG.WAITALL), bytes);
 }
 
 function flush(plan: Plan, file: Variable): void {
@@ -110,7 +110,7 @@ function flush(plan: Plan, file: Variable): void {
   rewind();
 }
 
-function exitUnlessAll(plan: Plan, transferred: Variable, expectedBytes: Value): void {
+function exitOnShortTransfer(plan: Plan, transferred: Variable, expectedBytes: Value): void {
   const missingBytes = plan.compute('add', expectedBytes, plan.compute('multiply', transferred, -1));
   plan.when(missingBytes, 'nonzero', () => plan.exit(0));
 }

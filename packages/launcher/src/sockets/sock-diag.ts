@@ -142,10 +142,10 @@ const canonicalIpv6 = (address: string) => new URL(`tcp://[${address}]`).hostnam
 
 function addressBytes(address: string): Uint8Array {
   if (!address.includes(':')) return Uint8Array.from(address.split('.'), Number);
-  const [front = '', trailingHex = ''] = canonicalIpv6(address.replace(/%.*/, ''))
+  const [leadingHex = '', trailingHex = ''] = canonicalIpv6(address.replace(/%.*/, ''))
     .split('::')
     .map((part) => part.replace(/(\w+):?/g, (_, group: string) => group.padStart(4, '0')));
-  return Buffer.from(front + trailingHex.padStart(32 - front.length, '0'), 'hex');
+  return Buffer.from(leadingHex + trailingHex.padStart(32 - leadingHex.length, '0'), 'hex');
 }
 
 function ipv4At(bytes: Buffer, offset: number): string {

@@ -62,7 +62,7 @@ export async function openCache(
 }
 
 export async function cacheUsage(directory: string): Promise<CacheUsage> {
-  const entries = await entriesOf(`${directory}/${rootName}`);
+  const entries = await listEntries(`${directory}/${rootName}`);
   const bytesOf = (kind: EntryKind): number =>
     entries.reduce((sum, { key, sizeBytes = 0 }) => sum + (key.startsWith(kind) ? sizeBytes : 0), 0);
   return { downloadedBytes: bytesOf('downloaded'), unpackedBytes: bytesOf('unpacked') };
@@ -110,7 +110,7 @@ async function isAbandoned(disk: Disk, scratch: string): Promise<boolean> {
 }
 
 async function evict(binding: CacheBinding): Promise<void> {
-  const entries = await entriesOf(binding.root);
+  const entries = await listEntries(binding.root);
   let freeBytes = binding.bytesMax;
   for (const { key, sizeBytes } of entries.sort((a, b) => b.usedAtMs - a.usedAtMs)) {
     if (sizeBytes === undefined || sizeBytes > freeBytes) await discard(binding, key);
@@ -118,7 +118,7 @@ async function evict(binding: CacheBinding): Promise<void> {
   }
 }
 
-async function entriesOf(root: string): Promise<Entry[]> {
+async function listEntries(root: string): Promise<Entry[]> {
   const entries: Entry[] = [];
   for (const kind of entryKinds) {
     for (const name of (await readdir(`${root}/${kind}`).catch(ignoreMissing)) ?? []) {

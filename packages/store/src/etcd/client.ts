@@ -20,7 +20,7 @@ import { StoreError } from '../contract.js';
 import { deadlineError, deadlineMsDefault, mayRetry, retryDelayMaxMs, retryDelayMinMs } from '../retry.js';
 import { type CallOptions, type ChannelSecurity, type GrpcChannel, GrpcError } from './channel.adapter.js';
 import { type Endpoint, Endpoints } from './endpoints.js';
-import { firstResponse } from './first-response.js';
+import { fetchFirstResponse } from './first-response.js';
 import { fetchMemberStatus } from './member-status.js';
 import { readInPages } from './pages.js';
 import { ProgressCheck } from './progress.js';
@@ -81,7 +81,7 @@ class EtcdStore implements Store {
       ...options,
       // Reconnects the watches of an unresponsive member to another member immediately. Keep-alives would
       // detect the hang only later.
-      hung: (endpoint) => {
+      onHung: (endpoint) => {
         for (const [watch, watchEndpoint] of [...this.#watches]) if (watchEndpoint === endpoint) watch.leave();
       },
     });
@@ -151,7 +151,7 @@ class EtcdStore implements Store {
   leaseKeepAlive(id: LeaseId, options?: StoreCallOptions): Promise<LeaseKeepAliveResponse> {
     return this.#withRetries({ ...options, write: false }, async (channel, callOptions) => {
       const options = { method: leaseKeepAliveMethod, request: { id }, callOptions, matches: () => true };
-      const response = await firstResponse(this.#world, channel, options);
+      const response = await fetchFirstResponse(this.#world, channel, options);
       return { ...response, header: headerOf(response) };
     });
   }
@@ -221,7 +221,7 @@ class EtcdStore implements Store {
         const isHung = failure.code === 'timeout' && !failure.message.startsWith('etcdserver');
         endRequest(isHung || failure.code === 'unavailable' ? undefined : clock.monotonicMs());
         if (signal?.aborted === true || this.#closed || !mayRetry(failure, false)) throw failure;
-        if (isHung && deadlineMs >= firstAttemptTimeoutMs) this.#endpoints.hangs(endpoint);
+        if (isHung && deadlineMs >= firstAttemptTimeoutMs) this.#endpoints.reportHung(endpoint);
         else if (!isHung) this.#endpoints.leave(endpoint);
         if (!mayRetry(failure, write)) throw failure;
         // If the deadline cut the last attempt short, the previous error is the more useful one.

@@ -28,13 +28,13 @@ export class Endpoints {
     options: ChannelSecurity & {
       readonly endpoints: readonly Address[];
       /** Called when a member hangs, so that its watches move to another member. */
-      readonly hung: (endpoint: Endpoint) => void;
+      readonly onHung: (endpoint: Endpoint) => void;
     },
   ) {
     if (options.endpoints.length === 0)
       throw storeError('invalidArgument', { detail: 'no endpoints of etcd are configured' });
     this.#world = world;
-    this.#onHung = options.hung;
+    this.#onHung = options.onHung;
     this.#endpoints = options.endpoints.map((address) => ({
       channel: openChannel(world, address, options),
       silence: new ResponseMonitor(),
@@ -46,12 +46,12 @@ export class Endpoints {
   current(): Endpoint {
     const endpoint = this.#selectedEndpoint();
     if (!endpoint.silence.isUnresponsive(this.#world.clock.monotonicMs(), responseTimeoutMs)) return endpoint;
-    this.hangs(endpoint);
+    this.reportHung(endpoint);
     return this.#selectedEndpoint();
   }
 
   /** Moves calls and watches away from a member that accepts requests but does not respond. */
-  hangs(endpoint: Endpoint): void {
+  reportHung(endpoint: Endpoint): void {
     this.leave(endpoint);
     this.#onHung(endpoint);
   }

@@ -7,7 +7,7 @@ import type { Method } from './services.js';
  * Sends one request on a new stream and returns the first response for which `matches` returns true, within
  * the call's deadline. For calls that etcd offers only as streams.
  */
-export async function firstResponse<Request, RequestInput, Response, ResponseInput>(
+export async function fetchFirstResponse<Request, RequestInput, Response, ResponseInput>(
   { timers }: Pick<World, 'timers'>,
   channel: GrpcChannel,
   options: {

@@ -1,7 +1,7 @@
 import type { World } from '@kubelab/world';
 import type { StatusResponse } from '../contract.js';
 import { type CallOptions, type GrpcChannel, GrpcError } from './channel.adapter.js';
-import { firstResponse } from './first-response.js';
+import { fetchFirstResponse } from './first-response.js';
 import { clusterMethods, kvMethods, maintenanceMethods, watchMethod } from './services.js';
 import { fromGrpcStatus } from './status.js';
 import { headerOf } from './translate.js';
@@ -58,7 +58,7 @@ async function fetchCompactRevision(
     if (code === 'futureRevision') return 0; // Nothing was ever written.
     if (code !== 'compacted') throw error;
   }
-  const reply = await firstResponse(world, channel, {
+  const reply = await fetchFirstResponse(world, channel, {
     method: watchMethod,
     request: { create: { key: smallestKey, startRevision: 1 } },
     callOptions,

@@ -25,7 +25,7 @@ import { invalidArgument } from '../errors.js';
  * argument of each field is its protobuf field number. Field names match those in contract.ts where possible,
  * so that many messages can be used as the contract's objects without conversion.
  */
-const header = (id = 1) => packedReader(id, () => responseHeader);
+const headerField = (id = 1) => packedReader(id, () => responseHeader);
 
 export const responseHeader = message({
   clusterId: hex(1),
@@ -33,7 +33,7 @@ export const responseHeader = message({
   revision: int(3),
   raftTerm: int(4),
 });
-export const headerOnly = message({ header: header() });
+export const headerOnly = message({ header: headerField() });
 export const empty = message({});
 
 /* ---------------------------------------------------------------- keys and values */
@@ -72,7 +72,7 @@ export const rangeRequest = message({
   maxCreateRevision: int(13),
 });
 export const rangeResponse = message({
-  header: header(),
+  header: headerField(),
   kvs: many(2, () => keyValue),
   more: bool(3),
   count: int(4),
@@ -85,10 +85,10 @@ export const putRequest = message({
   ignoreValue: bool(5),
   ignoreLease: bool(6),
 });
-export const putResponse = message({ header: header(), prevKv: packedReader(2, () => keyValue) });
+export const putResponse = message({ header: headerField(), prevKv: packedReader(2, () => keyValue) });
 export const deleteRangeRequest = message({ key: bytes(1), rangeEnd: optionalBytes(2), prevKv: bool(3) });
 export const deleteRangeResponse = message({
-  header: header(),
+  header: headerField(),
   deleted: int(2),
   prevKvs: many(3, () => keyValue),
 });
@@ -167,7 +167,7 @@ export const txnRequest: MessageType<TxnRequestMessage, TxnRequestInput> = messa
   failure: many(3, () => requestOp),
 });
 export const txnResponse: MessageType<TxnResponseMessage, TxnResponseInput> = message({
-  header: header(),
+  header: headerField(),
   succeeded: bool(2),
   responses: many(3, () => responseOp),
 });
@@ -192,7 +192,7 @@ export const watchRequest = message({
   progress: packedReader(3, () => empty),
 });
 export const watchResponse = message({
-  header: header(),
+  header: headerField(),
   watchId: wholeId(2),
   created: bool(3),
   canceled: bool(4),
@@ -205,18 +205,18 @@ export const watchResponse = message({
 /* ---------------------------------------------------------------- leases */
 
 export const leaseGrantRequest = message({ ttl: int(1), id: int64(2) });
-export const leaseGrantResponse = message({ header: header(), id: int64(2), ttl: int(3), error: text(4) });
+export const leaseGrantResponse = message({ header: headerField(), id: int64(2), ttl: int(3), error: text(4) });
 export const leaseId = message({ id: int64(1) });
-export const leaseKeepAliveResponse = message({ header: header(), id: int64(2), ttl: int(3) });
+export const leaseKeepAliveResponse = message({ header: headerField(), id: int64(2), ttl: int(3) });
 export const leaseTimeToLiveRequest = message({ id: int64(1), keys: bool(2) });
 export const leaseTimeToLiveResponse = message({
-  header: header(),
+  header: headerField(),
   id: int64(2),
   ttl: int(3),
   grantedTtl: int(4),
   keys: manyBytes(5),
 });
-export const leaseLeasesResponse = message({ header: header(), leases: many(2, () => leaseId) });
+export const leaseLeasesResponse = message({ header: headerField(), leases: many(2, () => leaseId) });
 
 /* ---------------------------------------------------------------- cluster and maintenance */
 
@@ -230,13 +230,13 @@ const member = message({
 export const memberListRequest = message({ linearizable: bool(1) });
 export const memberAddRequest = message({ peerUrls: manyTexts(1), isLearner: bool(2) });
 export const memberAddResponse = message({
-  header: header(),
+  header: headerField(),
   member: packedReader(2, () => member),
   members: many(3, () => member),
 });
 export const memberId = message({ id: hex(1) });
 export const memberUpdateRequest = message({ id: hex(1), peerUrls: manyTexts(2) });
-export const membersResponse = message({ header: header(), members: many(2, () => member) });
+export const membersResponse = message({ header: headerField(), members: many(2, () => member) });
 
 const alarmTypes = ['none', 'noSpace', 'corrupt'] as const;
 const alarmMember = message({ memberId: hex(1), alarm: choice(2, alarmTypes) });
@@ -245,9 +245,9 @@ export const alarmRequest = message({
   memberId: hex(2),
   alarm: choice(3, alarmTypes),
 });
-export const alarmResponse = message({ header: header(), alarms: many(2, () => alarmMember) });
+export const alarmResponse = message({ header: headerField(), alarms: many(2, () => alarmMember) });
 export const statusResponse = message({
-  header: header(),
+  header: headerField(),
   version: text(2),
   dbSize: int(3),
   leader: hex(4),
@@ -258,10 +258,10 @@ export const statusResponse = message({
   dbSizeInUse: int(9),
   isLearner: bool(10),
 });
-export const hashResponse = message({ header: header(), hash: int(2) });
+export const hashResponse = message({ header: headerField(), hash: int(2) });
 export const hashKvRequest = message({ revision: int(1) });
-export const hashKvResponse = message({ header: header(), hash: int(2), compactRevision: int(3) });
-export const snapshotResponse = message({ header: header(), remainingBytes: int(2), blob: bytes(3) });
+export const hashKvResponse = message({ header: headerField(), hash: int(2), compactRevision: int(3) });
+export const snapshotResponse = message({ header: headerField(), remainingBytes: int(2), blob: bytes(3) });
 export const moveLeaderRequest = message({ targetId: hex(1) });
 
 /* ---------------------------------------------------------------- users, roles, permissions */
@@ -272,9 +272,9 @@ const permission = message({
   rangeEnd: optionalBytes(3),
 });
 const userAddOptions = message({ noPassword: bool(1) });
-export const authStatusResponse = message({ header: header(), enabled: bool(2), authRevision: int(3) });
+export const authStatusResponse = message({ header: headerField(), enabled: bool(2), authRevision: int(3) });
 export const nameAndPassword = message({ name: text(1), password: text(2) });
-export const authenticateResponse = message({ header: header(), token: text(2) });
+export const authenticateResponse = message({ header: headerField(), token: text(2) });
 export const userAddRequest = message({
   name: text(1),
   password: text(2),
@@ -283,8 +283,8 @@ export const userAddRequest = message({
 export const nameRequest = message({ name: text(1) });
 export const userRole = message({ user: text(1), role: text(2) });
 /** Lists a user's roles, all users, or all roles. */
-export const namesResponse = message({ header: header(), names: manyTexts(2) });
-export const roleGetResponse = message({ header: header(), permissions: many(2, () => permission) });
+export const namesResponse = message({ header: headerField(), names: manyTexts(2) });
+export const roleGetResponse = message({ header: headerField(), permissions: many(2, () => permission) });
 export const roleGrantPermissionRequest = message({ name: text(1), permission: packedReader(2, () => permission) });
 export const roleRevokePermissionRequest = message({
   role: text(1),
@@ -295,14 +295,14 @@ export const roleRevokePermissionRequest = message({
 /* ---------------------------------------------------------------- locks and elections */
 
 export const lockRequest = message({ name: bytes(1), lease: int64(2) });
-export const lockResponse = message({ header: header(), key: bytes(2) });
+export const lockResponse = message({ header: headerField(), key: bytes(2) });
 export const unlockRequest = message({ key: bytes(1) });
 const leaderKey = message({ name: bytes(1), key: bytes(2), revision: int(3), lease: int64(4) });
 export const campaignRequest = message({ name: bytes(1), lease: int64(2), value: bytes(3) });
-export const campaignResponse = message({ header: header(), leader: packedReader(2, () => leaderKey) });
+export const campaignResponse = message({ header: headerField(), leader: packedReader(2, () => leaderKey) });
 export const proclaimRequest = message({ leader: packedReader(1, () => leaderKey), value: bytes(2) });
 export const leaderRequest = message({ name: bytes(1) });
-export const leaderResponse = message({ header: header(), kv: packedReader(2, () => keyValue) });
+export const leaderResponse = message({ header: headerField(), kv: packedReader(2, () => keyValue) });
 export const resignRequest = message({ leader: packedReader(1, () => leaderKey) });
 
 /* ---------------------------------------------------------------- grpc.health.v1 */

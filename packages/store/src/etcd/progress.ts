@@ -37,24 +37,24 @@ export interface ProgressSource {
 export class ProgressCheck {
   readonly #source: ProgressSource;
   readonly #range: KeyRange;
-  readonly #filtered: boolean;
-  #exact: Promise<boolean> | undefined;
+  readonly #hasFilters: boolean;
+  #isServerExact: Promise<boolean> | undefined;
   /** Number of keys in the range after the last delivered event; undefined before the first check. */
   #keyCount: number | undefined;
 
   constructor(source: ProgressSource, { key, rangeEnd, filters = [] }: WatchRequest) {
     this.#source = source;
     this.#range = rangeEnd === undefined ? { key } : { key, rangeEnd };
-    this.#filtered = filters.length > 0;
+    this.#hasFilters = filters.length > 0;
   }
 
   /** Whether the server is new enough that its progress responses need no verification. */
   isExact(): Promise<boolean> {
-    this.#exact ??= this.#source.version().then(reportsProgressInOrder);
-    return this.#exact;
+    this.#isServerExact ??= this.#source.version().then(reportsProgressInOrder);
+    return this.#isServerExact;
   }
 
-  delivered(events: readonly StoreEvent[]): void {
+  recordDelivered(events: readonly StoreEvent[]): void {
     if (this.#keyCount === undefined) return;
     for (const { type, kv } of events) {
       if (type === 'delete') this.#keyCount -= 1;
@@ -66,9 +66,9 @@ export class ProgressCheck {
    * Whether all events of the revisions `from` to `through` have been delivered; `from` is the first that may
    * be missing. Rejects with `compacted` if that revision is gone.
    */
-  async holds({ from, through }: { readonly from: number; readonly through: number }): Promise<boolean> {
+  async isDelivered({ from, through }: { readonly from: number; readonly through: number }): Promise<boolean> {
     if (through < from) return true;
-    if (this.#filtered) return false;
+    if (this.#hasFilters) return false;
     this.#keyCount ??= await this.#keysAt(from - 1);
     try {
       const newer = { ...this.#range, minModRevision: from, keysOnly: true, limit: 1, revision: through };

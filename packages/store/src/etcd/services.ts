@@ -92,15 +92,15 @@ export const lockMethods = {
   unlock: lock('Unlock', m.unlockRequest, m.headerOnly),
 };
 
-const election = createMethodFactory('v3electionpb.Election');
+const electionMethod = createMethodFactory('v3electionpb.Election');
 export const electionMethods = {
-  campaign: election('Campaign', m.campaignRequest, m.campaignResponse),
-  proclaim: election('Proclaim', m.proclaimRequest, m.headerOnly),
-  leader: election('Leader', m.leaderRequest, m.leaderResponse),
-  resign: election('Resign', m.resignRequest, m.headerOnly),
+  campaign: electionMethod('Campaign', m.campaignRequest, m.campaignResponse),
+  proclaim: electionMethod('Proclaim', m.proclaimRequest, m.headerOnly),
+  leader: electionMethod('Leader', m.leaderRequest, m.leaderResponse),
+  resign: electionMethod('Resign', m.resignRequest, m.headerOnly),
 };
 /** The response is a stream. */
-export const observeMethod = election('Observe', m.leaderRequest, m.leaderResponse);
+export const observeMethod = electionMethod('Observe', m.leaderRequest, m.leaderResponse);
 
-const health = createMethodFactory('grpc.health.v1.Health');
-export const healthMethods = { check: health('Check', m.healthCheckRequest, m.healthCheckResponse) };
+const healthMethod = createMethodFactory('grpc.health.v1.Health');
+export const healthMethods = { check: healthMethod('Check', m.healthCheckRequest, m.healthCheckResponse) };

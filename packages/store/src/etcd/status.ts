@@ -27,7 +27,7 @@ export const grpcCodes = {
 type GrpcCode = keyof typeof grpcCodes;
 
 interface EtcdError {
-  readonly grpc: GrpcCode;
+  readonly grpcCode: GrpcCode;
   /**
    * The first text is the one that etcd's clients recognize (api/v3rpc/rpctypes/error.go). Further texts are
    * other etcd messages that map to the same code.
@@ -36,17 +36,17 @@ interface EtcdError {
 }
 
 const table: Readonly<Record<StoreErrorCode, EtcdError>> = {
-  compacted: { grpc: 'outOfRange', texts: ['mvcc: required revision has been compacted'] },
-  futureRevision: { grpc: 'outOfRange', texts: ['mvcc: required revision is a future revision'] },
-  tooManyOperations: { grpc: 'invalidArgument', texts: ['too many operations in txn request'] },
-  duplicateKey: { grpc: 'invalidArgument', texts: ['duplicate key given in txn request'] },
-  requestTooLarge: { grpc: 'invalidArgument', texts: ['request is too large'] },
-  noSpace: { grpc: 'resourceExhausted', texts: ['mvcc: database space exceeded'] },
-  tooManyRequests: { grpc: 'resourceExhausted', texts: ['too many requests'] },
-  answerTooLarge: { grpc: 'resourceExhausted', texts: ['done, but the answer is too large'] },
-  noLeader: { grpc: 'unavailable', texts: ['no leader'] },
+  compacted: { grpcCode: 'outOfRange', texts: ['mvcc: required revision has been compacted'] },
+  futureRevision: { grpcCode: 'outOfRange', texts: ['mvcc: required revision is a future revision'] },
+  tooManyOperations: { grpcCode: 'invalidArgument', texts: ['too many operations in txn request'] },
+  duplicateKey: { grpcCode: 'invalidArgument', texts: ['duplicate key given in txn request'] },
+  requestTooLarge: { grpcCode: 'invalidArgument', texts: ['request is too large'] },
+  noSpace: { grpcCode: 'resourceExhausted', texts: ['mvcc: database space exceeded'] },
+  tooManyRequests: { grpcCode: 'resourceExhausted', texts: ['too many requests'] },
+  answerTooLarge: { grpcCode: 'resourceExhausted', texts: ['done, but the answer is too large'] },
+  noLeader: { grpcCode: 'unavailable', texts: ['no leader'] },
   timeout: {
-    grpc: 'unavailable',
+    grpcCode: 'unavailable',
     texts: [
       'request timed out',
       'request timed out, possibly due to previous leader failure',
@@ -55,47 +55,47 @@ const table: Readonly<Record<StoreErrorCode, EtcdError>> = {
     ],
   },
   unavailable: {
-    grpc: 'unavailable',
+    grpcCode: 'unavailable',
     texts: ['leader changed', 'server stopped', 'rpc not supported for learner'],
   },
-  permissionDenied: { grpc: 'permissionDenied', texts: ['permission denied'] },
-  leaseNotFound: { grpc: 'notFound', texts: ['requested lease not found'] },
-  leaseExists: { grpc: 'failedPrecondition', texts: ['lease already exists'] },
-  leaseTtlTooLarge: { grpc: 'outOfRange', texts: ['too large lease TTL'] },
-  keyNotFound: { grpc: 'invalidArgument', texts: ['key not found'] },
-  memberNotFound: { grpc: 'notFound', texts: ['member not found'] },
-  memberExists: { grpc: 'failedPrecondition', texts: ['member ID already exist'] },
-  peerUrlExists: { grpc: 'failedPrecondition', texts: ['Peer URLs already exists'] },
-  unhealthyCluster: { grpc: 'unavailable', texts: ['unhealthy cluster'] },
+  permissionDenied: { grpcCode: 'permissionDenied', texts: ['permission denied'] },
+  leaseNotFound: { grpcCode: 'notFound', texts: ['requested lease not found'] },
+  leaseExists: { grpcCode: 'failedPrecondition', texts: ['lease already exists'] },
+  leaseTtlTooLarge: { grpcCode: 'outOfRange', texts: ['too large lease TTL'] },
+  keyNotFound: { grpcCode: 'invalidArgument', texts: ['key not found'] },
+  memberNotFound: { grpcCode: 'notFound', texts: ['member not found'] },
+  memberExists: { grpcCode: 'failedPrecondition', texts: ['member ID already exist'] },
+  peerUrlExists: { grpcCode: 'failedPrecondition', texts: ['Peer URLs already exists'] },
+  unhealthyCluster: { grpcCode: 'unavailable', texts: ['unhealthy cluster'] },
   notEnoughStarted: {
-    grpc: 'failedPrecondition',
+    grpcCode: 'failedPrecondition',
     texts: ['re-configuration failed due to not enough started members'],
   },
   learnerNotReady: {
-    grpc: 'failedPrecondition',
+    grpcCode: 'failedPrecondition',
     texts: ['can only promote a learner member which is in sync with leader'],
   },
-  notLearner: { grpc: 'failedPrecondition', texts: ['can only promote a learner member'] },
-  tooManyLearners: { grpc: 'failedPrecondition', texts: ['too many learner members in cluster'] },
-  notLeader: { grpc: 'failedPrecondition', texts: ['not leader'] },
-  badLeaderTransferee: { grpc: 'failedPrecondition', texts: ['bad leader transferee'] },
-  leaderTransferTimeout: { grpc: 'unavailable', texts: ['request timed out, leader transfer took too long'] },
-  authNotEnabled: { grpc: 'failedPrecondition', texts: ['authentication is not enabled'] },
-  authFailed: { grpc: 'invalidArgument', texts: ['authentication failed, invalid user ID or password'] },
-  authOldRevision: { grpc: 'invalidArgument', texts: ['revision of auth store is old'] },
-  invalidAuthToken: { grpc: 'unauthenticated', texts: ['invalid auth token'] },
-  userEmpty: { grpc: 'invalidArgument', texts: ['user name is empty'] },
-  userExists: { grpc: 'failedPrecondition', texts: ['user name already exists'] },
-  userNotFound: { grpc: 'failedPrecondition', texts: ['user name not found'] },
-  roleEmpty: { grpc: 'invalidArgument', texts: ['role name is empty'] },
-  roleExists: { grpc: 'failedPrecondition', texts: ['role name already exists'] },
-  roleNotFound: { grpc: 'failedPrecondition', texts: ['role name not found'] },
-  roleNotGranted: { grpc: 'failedPrecondition', texts: ['role is not granted to the user'] },
-  permissionNotGranted: { grpc: 'failedPrecondition', texts: ['permission is not granted to the role'] },
-  rootUserMissing: { grpc: 'failedPrecondition', texts: ['root user does not exist'] },
-  rootRoleMissing: { grpc: 'failedPrecondition', texts: ['root user does not have root role'] },
+  notLearner: { grpcCode: 'failedPrecondition', texts: ['can only promote a learner member'] },
+  tooManyLearners: { grpcCode: 'failedPrecondition', texts: ['too many learner members in cluster'] },
+  notLeader: { grpcCode: 'failedPrecondition', texts: ['not leader'] },
+  badLeaderTransferee: { grpcCode: 'failedPrecondition', texts: ['bad leader transferee'] },
+  leaderTransferTimeout: { grpcCode: 'unavailable', texts: ['request timed out, leader transfer took too long'] },
+  authNotEnabled: { grpcCode: 'failedPrecondition', texts: ['authentication is not enabled'] },
+  authFailed: { grpcCode: 'invalidArgument', texts: ['authentication failed, invalid user ID or password'] },
+  authOldRevision: { grpcCode: 'invalidArgument', texts: ['revision of auth store is old'] },
+  invalidAuthToken: { grpcCode: 'unauthenticated', texts: ['invalid auth token'] },
+  userEmpty: { grpcCode: 'invalidArgument', texts: ['user name is empty'] },
+  userExists: { grpcCode: 'failedPrecondition', texts: ['user name already exists'] },
+  userNotFound: { grpcCode: 'failedPrecondition', texts: ['user name not found'] },
+  roleEmpty: { grpcCode: 'invalidArgument', texts: ['role name is empty'] },
+  roleExists: { grpcCode: 'failedPrecondition', texts: ['role name already exists'] },
+  roleNotFound: { grpcCode: 'failedPrecondition', texts: ['role name not found'] },
+  roleNotGranted: { grpcCode: 'failedPrecondition', texts: ['role is not granted to the user'] },
+  permissionNotGranted: { grpcCode: 'failedPrecondition', texts: ['permission is not granted to the role'] },
+  rootUserMissing: { grpcCode: 'failedPrecondition', texts: ['root user does not exist'] },
+  rootRoleMissing: { grpcCode: 'failedPrecondition', texts: ['root user does not have root role'] },
   invalidArgument: {
-    grpc: 'invalidArgument',
+    grpcCode: 'invalidArgument',
     texts: [
       'invalid request',
       'key is not provided',
@@ -108,7 +108,7 @@ const table: Readonly<Record<StoreErrorCode, EtcdError>> = {
       'user name or password is empty',
     ],
   },
-  corrupt: { grpc: 'dataLoss', texts: ['corrupt cluster'] },
+  corrupt: { grpcCode: 'dataLoss', texts: ['corrupt cluster'] },
 };
 
 const prefix = 'etcdserver: ';
@@ -132,16 +132,16 @@ export interface GrpcStatus {
  */
 export function toGrpcStatus(error: unknown): GrpcStatus {
   if (!(error instanceof StoreError)) return { code: grpcCodes.internal, details: textOf(error) };
-  const { grpc, texts } = table[error.code];
+  const { grpcCode, texts } = table[error.code];
   const isKnownText = storeCodesByMessage.get(error.message) === error.code;
   const details = isKnownText || error.code === 'invalidArgument' ? error.message : `${prefix}${texts[0]}`;
-  return { code: grpcCodes[grpc], details };
+  return { code: grpcCodes[grpcCode], details };
 }
 
 /** The error as Go's gRPC prints it, which etcd uses as the cancel_reason of a watch. */
 export function grpcErrorText(error: StoreError): string {
-  const { grpc } = table[error.code];
-  return `rpc error: code = ${grpc.charAt(0).toUpperCase()}${grpc.slice(1)} desc = ${toGrpcStatus(error).details}`;
+  const { grpcCode } = table[error.code];
+  return `rpc error: code = ${grpcCode.charAt(0).toUpperCase()}${grpcCode.slice(1)} desc = ${toGrpcStatus(error).details}`;
 }
 
 function textOf(error: unknown): string {

@@ -43,7 +43,7 @@ export class EtcdWatch implements StoreWatch {
   readonly #source: EtcdWatchSource;
   #nextRevision: number;
   /** Number of events of `#nextRevision` that were already delivered as fragments. */
-  #deliveredOfNext = 0;
+  #partialEventCount = 0;
   /** Number of already delivered events that the current stream will send again. */
   #skip = 0;
   #stream: Stream | undefined;
@@ -89,7 +89,7 @@ export class EtcdWatch implements StoreWatch {
             if (this.#closed) return;
           }
         } catch (error) {
-          const failure = this.#fatalError(error);
+          const failure = this.#toFatalError(error);
           if (failure !== undefined) throw failure;
         }
         if (this.#closed) return;
@@ -113,7 +113,7 @@ export class EtcdWatch implements StoreWatch {
         const update = response.created
           ? this.#handleCreated(headerOf(response))
           : response.events.length > 0
-            ? this.#deliver(response, progress)
+            ? this.#handleEvents(response, progress)
             : await this.#handleProgress(response, progress);
         if (update !== undefined) yield update;
       }
@@ -125,7 +125,7 @@ export class EtcdWatch implements StoreWatch {
   }
 
   #handleCreated(header: ResponseHeader): WatchResponse | undefined {
-    this.#skip = this.#deliveredOfNext;
+    this.#skip = this.#partialEventCount;
     this.#isWatchCreated = true;
     if (this.#hasPendingProgressRequest) this.requestProgress();
     this.#hasPendingProgressRequest = false;
@@ -134,10 +134,10 @@ export class EtcdWatch implements StoreWatch {
     return { header, events: [] };
   }
 
-  #deliver(response: Message<typeof m.watchResponse>, progress: ProgressCheck): WatchResponse {
+  #handleEvents(response: Message<typeof m.watchResponse>, progress: ProgressCheck): WatchResponse {
     const events = response.events.slice(this.#skip).map(toEvent);
     this.#skip = Math.max(0, this.#skip - response.events.length);
-    progress.delivered(events);
+    progress.recordDelivered(events);
     this.#advanceResumePoint(response, events.length);
     // The header from etcd has the store's current revision. A lagging watch has only reached the revision of
     // its last event.
@@ -158,12 +158,12 @@ export class EtcdWatch implements StoreWatch {
       this.#moveTo(header.revision + 1);
       return { header, events: [] };
     }
-    if (this.#deliveredOfNext > 0) return undefined; // In the middle of a revision.
-    const isConfirmed = await progress.holds({ from: this.#nextRevision, through: header.revision });
+    if (this.#partialEventCount > 0) return undefined; // In the middle of a revision.
+    const isConfirmed = await progress.isDelivered({ from: this.#nextRevision, through: header.revision });
     return isConfirmed ? { header, events: [] } : undefined;
   }
 
-  #advanceResumePoint({ events, fragment }: Message<typeof m.watchResponse>, delivered: number): void {
+  #advanceResumePoint({ events, fragment }: Message<typeof m.watchResponse>, deliveredCount: number): void {
     const lastRevision = events.at(-1)?.kv?.modRevision ?? 0;
     if (!fragment) {
       this.#moveTo(lastRevision + 1);
@@ -172,17 +172,17 @@ export class EtcdWatch implements StoreWatch {
     const lastRevisionEvents = events.filter((event) => event.kv?.modRevision === lastRevision).length;
     const isSameRevision = this.#nextRevision === lastRevision;
     this.#moveTo(lastRevision);
-    this.#deliveredOfNext = isSameRevision ? this.#deliveredOfNext + delivered : lastRevisionEvents;
+    this.#partialEventCount = isSameRevision ? this.#partialEventCount + deliveredCount : lastRevisionEvents;
   }
 
   #moveTo(revision: number): void {
     if (revision <= this.#nextRevision) return;
     this.#nextRevision = revision;
-    this.#deliveredOfNext = 0;
+    this.#partialEventCount = 0;
   }
 
   /** Returns the error if it ends the watch; undefined if the watch survives it. */
-  #fatalError(error: unknown): StoreError | undefined {
+  #toFatalError(error: unknown): StoreError | undefined {
     if (this.#closed) return undefined;
     const failure = error instanceof GrpcError ? fromGrpcStatus(error, { write: false }) : error;
     if (!(failure instanceof StoreError)) throw error;

@@ -110,8 +110,8 @@ export class ConnectionJoiner {
     const [name = '', ...answer] = key.split(' ');
     const question = { timeMs, server, type: kind.replace('dns ', ''), name, answer: answer.join(' ') };
     const label = name.toLowerCase().replace(/\..*/, '');
-    const earlier = this.#queries.get(label)?.slice(1 - queriesPerNameMax) ?? [];
-    setBounded(this.#queries, label, [...earlier, { question, source }]);
+    const earlierQueries = this.#queries.get(label)?.slice(1 - queriesPerNameMax) ?? [];
+    setBounded(this.#queries, label, [...earlierQueries, { question, source }]);
   }
 
   /**
@@ -122,10 +122,10 @@ export class ConnectionJoiner {
     const [namespace, label = ''] = service.split('/');
     const recentQueries = this.#queries.get(label) ?? [];
     const matching = recentQueries.filter(({ question: { timeMs }, source }) => {
-      const flow = this.#hopsByUpstream.get(source);
+      const dnsHop = this.#hopsByUpstream.get(source);
       const precedesConnection =
-        flow !== undefined && flow.startMs <= firstHop.startMs && firstHop.startMs - timeMs < queryWindowMs;
-      return precedesConnection && clientHostOf(flow) === clientHostOf(firstHop);
+        dnsHop !== undefined && dnsHop.startMs <= firstHop.startMs && firstHop.startMs - timeMs < queryWindowMs;
+      return precedesConnection && clientHostOf(dnsHop) === clientHostOf(firstHop);
     });
     if (
       !matching.some(({ question }) => question.name.toLowerCase().startsWith(`${label}.${namespace}.svc.`))

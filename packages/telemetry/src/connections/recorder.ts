@@ -158,7 +158,7 @@ export class HopTrace {
   }
 
   /** Records the local socket of a new attempt to connect to a backend. */
-  dialed(socket: string): void {
+  recordDial(socket: string): void {
     if (this.upstream !== undefined) this.#abandonedSockets = [...(this.#abandonedSockets ?? []), this.upstream];
     this.upstream = socket;
   }

@@ -3,7 +3,7 @@
 
 import { isRecord, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { MessageContent } from '../contract.js';
-import { hidden, type Resource, withoutSecrets } from '../redaction/live-messages.js';
+import { hiddenPlaceholder, type Resource, withoutSecrets } from '../redaction/live-messages.js';
 import { decodeForDisplay, type Fields, type Parse } from './values.js';
 
 /**
@@ -53,7 +53,7 @@ export function apiRequestContent(
   const parameters = Object.entries(query).flatMap(([name, value]) =>
     isShownResource && value !== undefined && shownParameters.test(name) ? [`${name}=${value}`] : [],
   );
-  const shownPath = path.replace(proxiedPath, `$1${hidden}`);
+  const shownPath = path.replace(proxiedPath, `$1${hiddenPlaceholder}`);
   const request = `${method} ${shownPath}${parameters.length === 0 ? '' : `?${parameters.join('&')}`}`;
   const contentType = isShownResource ? headers['content-type'] : undefined;
   return { body: { request, contentType, body: decodeBody(path, bytes, parse) } };
@@ -74,16 +74,16 @@ export function watchContent(path: string, bytes: Uint8Array): MessageContent | 
   if (resource === undefined) return undefined;
   const events: unknown[] = [];
   const revisions: number[] = [];
-  const filter = (event: object) => {
+  const redactEvent = (event: object) => {
     const [type, object] = [String(valueAt(event, 'type')), valueAt(event, 'object')];
-    if (!/^(ADDED|MODIFIED|DELETED|BOOKMARK|ERROR)$/.test(type)) return hidden;
+    if (!/^(ADDED|MODIFIED|DELETED|BOOKMARK|ERROR)$/.test(type)) return hiddenPlaceholder;
     if (type !== 'BOOKMARK') revisions.push(Number(valueAt(object, 'metadata', 'resourceVersion')));
     return { type, object: redactBody(resource, object) };
   };
   let remainingBytes = bytes;
   while (remainingBytes.byteLength > 0 && events.length < eventsMax) {
     const lineEnd = remainingBytes.indexOf(lineFeed) + 1 || remainingBytes.byteLength;
-    events.push(decodeForDisplay(remainingBytes.subarray(0, lineEnd), filter));
+    events.push(decodeForDisplay(remainingBytes.subarray(0, lineEnd), redactEvent));
     remainingBytes = remainingBytes.subarray(lineEnd);
   }
   if (remainingBytes.byteLength > 0) events.push('(more events)');
@@ -97,7 +97,7 @@ function resourceOf(path: string): Resource | undefined {
 
 function decodeBody(path: string, bytes: Uint8Array, parse: Parse | undefined): unknown {
   const resource = resourceOf(path);
-  if (resource === undefined) return bytes.byteLength === 0 ? undefined : hidden;
+  if (resource === undefined) return bytes.byteLength === 0 ? undefined : hiddenPlaceholder;
   return decodeForDisplay(bytes, (value) => redactBody(resource, value), parse);
 }
 
@@ -107,11 +107,11 @@ function decodeBody(path: string, bytes: Uint8Array, parse: Parse | undefined): 
  */
 function redactBody(resource: Resource, value: unknown): unknown {
   if (!isRecord(value) || value.kind !== 'Status') return withoutSecrets(resource, value);
-  const safeCode = (text: unknown) => text && (/^([A-Z][a-z]+)+$/.test(String(text)) ? String(text) : hidden);
+  const safeCode = (text: unknown) => text && (/^([A-Z][a-z]+)+$/.test(String(text)) ? String(text) : hiddenPlaceholder);
   return {
     kind: 'Status',
     status: safeCode(value.status),
     reason: safeCode(value.reason),
-    message: value.message && hidden,
+    message: value.message && hiddenPlaceholder,
   };
 }

@@ -85,9 +85,9 @@ export class MessageArchive {
   }
 
   open(message: ListedMessage): OpenedMessage {
-    const distance = ({ timeMs }: ListedMessage) => Math.abs(timeMs - message.timeMs);
+    const timeDistanceMs = ({ timeMs }: ListedMessage) => Math.abs(timeMs - message.timeMs);
     const opposite = (this.#messageLists.get(`${message.to}>${message.from} ${rankOf(message)}`) ?? []).toSorted(
-      (a, b) => distance(a) - distance(b),
+      (a, b) => timeDistanceMs(a) - timeDistanceMs(b),
     );
     const request = opposite.find((other) => this.#isPair(other, message)) ?? message;
     const response = request === message ? opposite.find((other) => this.#isPair(message, other)) : message;

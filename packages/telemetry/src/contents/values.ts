@@ -8,12 +8,12 @@ const decoder = new TextDecoder();
 const parseJson: Parse = (bytes) => JSON.parse(decoder.decode(bytes));
 
 /**
- * Parses a message body for display and passes it through `filter`, which removes secrets. Returns a
+ * Parses a message body for display and passes it through `redact`, which removes secrets. Returns a
  * placeholder text if the body is too large, or is not an object or array.
  */
 export function decodeForDisplay(
   bytes: Uint8Array,
-  filter: (value: object) => unknown,
+  redact: (value: object) => unknown,
   parse = parseJson,
 ): unknown {
   if (bytes.byteLength === 0) return undefined;
@@ -21,7 +21,7 @@ export function decodeForDisplay(
   const note = `(${bytes.byteLength} bytes in a form that is not shown)`;
   try {
     const value = parse(bytes);
-    return typeof value === 'object' && value !== null ? filter(value) : note;
+    return typeof value === 'object' && value !== null ? redact(value) : note;
   } catch {
     // The error of a parser quotes its input, so it must not be shown or logged.
     return note;

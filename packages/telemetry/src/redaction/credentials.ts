@@ -36,7 +36,7 @@ const suspiciousPattern =
  * This pattern and `assignmentPattern` match a name and the separator before its value, as in `--token=` and
  * `password: `.
  */
-const flagOrQuery = /(?<![\w-])--([\w.-]{1,100})(?:=| (?!-)|",(?="[^-]))|[?&]([\w.-]{1,100})=/g;
+const flagOrQueryPattern = /(?<![\w-])--([\w.-]{1,100})(?:=| (?!-)|",(?="[^-]))|[?&]([\w.-]{1,100})=/g;
 const assignmentPattern = /(?<![\w.-])([\w.-]{1,100})(?:\\?["'])?(?: ?= ?|: |:(?=\\?["']))/g;
 /**
  * Matches the value after such a name. It skips booleans, nested objects and variable references, which are
@@ -80,7 +80,7 @@ export function redactFreeText(text: string, knownRanges: readonly Range[] = [])
 }
 
 function findCredentialRanges(text: string): Range[] {
-  const ranges = namedValues(text, flagOrQuery);
+  const ranges = namedValues(text, flagOrQueryPattern);
   for (const pattern of credentialPatterns) {
     for (let match = pattern.exec(text); match !== null; match = pattern.exec(text))
       ranges.push({ start: match.index + (match[1]?.length ?? 0), end: pattern.lastIndex });

@@ -35,18 +35,18 @@ export interface Escape {
 }
 
 /** Returns every escape by its position. They may overlap, and each of them may be literal text instead. */
-export function escapesIn(text: string): Map<number, Escape> {
+export function findEscapes(text: string): Map<number, Escape> {
   const escapes = new Map<number, Escape>();
   for (const notation of notations) {
     for (let match = notation.exec(text); match !== null; match = notation.exec(text)) {
-      escapes.set(match.index, { character: decode(match), end: notation.lastIndex });
+      escapes.set(match.index, { character: decodeEscape(match), end: notation.lastIndex });
       notation.lastIndex = match.index + 1;
     }
   }
   return escapes;
 }
 
-function decode({ groups = {} }: RegExpMatchArray): string {
+function decodeEscape({ groups = {} }: RegExpMatchArray): string {
   const { high, low = '', hex, octal, decimal, name, literal } = groups;
   if (literal !== undefined) return literal;
   if (name !== undefined) return namedCharacters.get(name) ?? unknownCharacter;
@@ -86,7 +86,7 @@ function decodeLayer(outer: Layer, notation: RegExp): Layer {
   };
   for (const match of outer.text.matchAll(notation)) {
     copyUntil(match.index);
-    text += decode(match);
+    text += decodeEscape(match);
     while (positions.length < text.length) positions.push(readPosition);
     readPosition += match[0].length;
   }

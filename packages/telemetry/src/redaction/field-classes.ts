@@ -15,7 +15,7 @@ const labelMaps = ['labels', 'matchLabels', 'selector', 'nodeSelector'];
  * Fields that hold arbitrary user text. The pattern allows for strategic merge patches, which prefix a name
  * with a directive: `$deleteFromPrimitiveList/args`.
  */
-const freeFields =
+const freeTextFields =
   /(^|\/)(annotations|args|binaryData|command|mountOptions|options|parameters|stringData|volumeAttributes)$/;
 
 /**
@@ -26,7 +26,7 @@ export function classifyField(path: FieldPath): FieldClass {
   const name = path.at(-1);
   for (const field of path) {
     if (labelMaps.includes(field)) return 'structure';
-    if (freeFields.test(field)) return 'freeText';
+    if (freeTextFields.test(field)) return 'freeText';
     if (field === 'data') return 'setting';
     if (field === 'env' || field === 'httpHeaders') {
       return name === 'name' || path.includes('valueFrom') ? 'structure' : 'variable';

@@ -7,7 +7,7 @@
  * stored history, reports and captured messages. All functions are pure.
  */
 export { hiddenValue, redactFreeText, redactText } from './credentials.js';
-export { hidden, withoutSecrets } from './live-messages.js';
+export { hiddenPlaceholder, withoutSecrets } from './live-messages.js';
 export { redactMessages } from './object-messages.js';
 export { type OutputSource, secretNames } from './pod-secrets.js';
 export { outputRedactor, redactOutput } from './program-output.js';

@@ -4,8 +4,8 @@ import { isRecord, valueAt } from '@kubelab/world/helpers';
 import { mentionsCredential, resemblesCredential } from './credentials.js';
 import { classifyField, type FieldPath } from './field-classes.js';
 
-export const hidden = '(hidden)';
-const hiddenAndChanged = '(hidden, new value)';
+export const hiddenPlaceholder = '(hidden)';
+const changedPlaceholder = '(hidden, new value)';
 /** Longer texts and deeper fields are hidden without being inspected, which bounds the work. */
 const textLengthMax = 500;
 const depthMax = 20;
@@ -60,7 +60,7 @@ type Fields = Readonly<Record<string, unknown>>;
  */
 export function withoutSecrets({ group, resource }: Resource, object: unknown, previousObject?: unknown): unknown {
   const copyRedacted = (value: unknown, path: FieldPath, parent: Fields, showsValues: boolean): unknown => {
-    if (path.length > depthMax || value instanceof Uint8Array) return hidden;
+    if (path.length > depthMax || value instanceof Uint8Array) return hiddenPlaceholder;
     if (Array.isArray(value))
       return value.map((item, index) => copyRedacted(item, [...path, String(index)], parent, showsValues));
     if (isRecord(value)) {
@@ -74,14 +74,14 @@ export function withoutSecrets({ group, resource }: Resource, object: unknown, p
     if (value === null || value === undefined) return value;
     if (showsValues ? isHarmless(value, path, parent) : identityPaths.test(path.join('.')))
       return typeof value === 'bigint' ? String(value) : value;
-    return (valueAt(previousObject, ...path) ?? value) === value ? hidden : hiddenAndChanged;
+    return (valueAt(previousObject, ...path) ?? value) === value ? hiddenPlaceholder : changedPlaceholder;
   };
   const isTableOfEvents = resource === 'events' && valueAt(object, 'kind') === 'Table';
   const showsValues = visibleResources.get(group)?.includes(resource) === true && !isTableOfEvents;
   if (!Array.isArray(object)) return copyRedacted(object, [], {}, showsValues);
   // In a JSON patch (RFC 6902), the place of a value is in `path`.
   return object.map((operation: unknown) => {
-    if (!isRecord(operation) || typeof operation.path !== 'string' || !operation.path.startsWith('/')) return hidden;
+    if (!isRecord(operation) || typeof operation.path !== 'string' || !operation.path.startsWith('/')) return hiddenPlaceholder;
     return {
       op: String(operation.op),
       path: operation.path,

@@ -48,11 +48,11 @@ export function redactOutput(text: string, source: OutputSource): string {
 
 /** Like redactOutput, but indexes the credentials once for many texts. */
 export function outputRedactor(source: OutputSource): (text: string) => string {
-  const find = createCredentialFinder(podCredentials(source));
+  const findCredentials = createCredentialFinder(podCredentials(source));
   return (text) => {
     const prefix = kubeletPrefix.exec(text)?.[0] ?? '';
     const output = text.slice(prefix.length);
-    const ranges = output.length > outputLengthMax ? undefined : find(output);
+    const ranges = output.length > outputLengthMax ? undefined : findCredentials(output);
     return (
       prefix + (ranges === undefined ? keepSystemPhrases(output, source.pod) : redactFreeText(output, ranges))
     );

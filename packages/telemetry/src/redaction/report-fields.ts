@@ -2,7 +2,7 @@ import { mentionsCredential, redactText, resemblesCredential } from './credentia
 import { classifyField } from './field-classes.js';
 
 /** Generated keys and tokens are long runs of letters and digits. */
-const generatedToken = /(?=[a-z]{0,15}\d)[a-z\d]{16}/i;
+const generatedTokenPattern = /(?=[a-z]{0,15}\d)[a-z\d]{16}/i;
 
 /**
  * Decides whether `kubelab why` and incident reports hide the values of a changed field, such as
@@ -19,6 +19,6 @@ export function isHiddenInReports(kind: string, field: string, values: readonly 
   // Ignore the container's name, so that a container called "auth" does not have all its fields hidden.
   if (mentionsCredential(field.replace(/^.*ontainers\[[^\]]*/, ''))) return true;
   return valueTexts.some(
-    (text) => mentionsCredential(text) || resemblesCredential(text) || generatedToken.test(text),
+    (text) => mentionsCredential(text) || resemblesCredential(text) || generatedTokenPattern.test(text),
   );
 }

@@ -96,16 +96,16 @@ interface Secret {
 }
 
 function redactSecret(secret: Secret): object {
-  const hide = (values: Values | undefined, visibleKeys: readonly string[] = []) =>
+  const hideValues = (values: Values | undefined, visibleKeys: readonly string[] = []) =>
     values &&
     Object.fromEntries(
       Object.keys(values).map((key) => [key, visibleKeys.includes(key) ? values[key] : hiddenValue]),
     );
-  const annotations = hide(secret.metadata?.annotations, harmlessAnnotations);
+  const annotations = hideValues(secret.metadata?.annotations, harmlessAnnotations);
   return {
     ...secret,
     metadata: { ...secret.metadata, annotations },
-    data: hide(secret.data),
-    stringData: hide(secret.stringData),
+    data: hideValues(secret.data),
+    stringData: hideValues(secret.stringData),
   };
 }

@@ -49,12 +49,12 @@ export class ValueIndex {
 
   constructor(values: readonly string[]) {
     const pieces = new Set<string>();
-    for (const form of new Set(values.flatMap(formsOf))) {
-      if (form.length < pieceLength) this.shortValues.add(form);
-      for (let offset = 0; offset < form.length; offset += 1) pieces.add(form.slice(offset, offset + pieceLength));
+    for (const variant of new Set(values.flatMap(variantsOf))) {
+      if (variant.length < pieceLength) this.shortValues.add(variant);
+      for (let offset = 0; offset < variant.length; offset += 1) pieces.add(variant.slice(offset, offset + pieceLength));
       for (let length = fragmentLengthMin; length < pieceLength; length += 1) {
-        this.prefixes.add(form.slice(0, length));
-        this.suffixes.add(form.slice(-length));
+        this.prefixes.add(variant.slice(0, length));
+        this.suffixes.add(variant.slice(-length));
       }
     }
     this.#sortedPieces = [...pieces].sort();
@@ -92,7 +92,7 @@ function urlSegmentsOf(value: string): string[] {
  * Returns the forms in which a secret may appear in output. A program may parse a value, unescape it,
  * collapse its whitespace, or mistake its bytes for Latin-1.
  */
-function formsOf(value: string): string[] {
+function variantsOf(value: string): string[] {
   const trimmed = value.trim();
   const bytes = toByteString(value);
   return (
@@ -101,12 +101,12 @@ function formsOf(value: string): string[] {
       trimmed.replace(/\s+/g, ' '),
       toByteString(trimmed),
       ...urlSegmentsOf(trimmed),
-      ...nestedValues.flatMap((form) => trimmed.match(form) ?? []),
+      ...nestedValues.flatMap((pattern) => trimmed.match(pattern) ?? []),
     ]
       .flatMap(layersOf)
       // After unescaping, characters below 256 may already be bytes.
       .flatMap(({ text }) => (/[\u0100-\uffff]/.test(text) ? [toByteString(text)] : [toByteString(text), text]))
       .concat(toByteString(trimmed).length < decodedLengthMin ? btoa(bytes) : [])
-      .filter((form) => form !== '')
+      .filter((variant) => variant !== '')
   );
 }

@@ -5,7 +5,7 @@
  * dropped as soon as no value contains it.
  */
 import type { Range } from './credentials.js';
-import { findEncodedBlocks, type Escape, escapesIn, layersOf, unknownCharacter } from './escapes.js';
+import { findEncodedBlocks, type Escape, findEscapes, layersOf, unknownCharacter } from './escapes.js';
 import { toByteString, decodedLengthMin, pieceLength, type ValueIndex } from './value-index.js';
 
 /** Keeps the work linear in the length of the text, however ambiguous the text is. */
@@ -14,7 +14,7 @@ const stepsPerCharacterMax = 512;
  * Text that a program may insert into a secret, and that the search may skip: quotes, line breaks, ANSI
  * colour codes, and the second character of a doubled symbol such as `$$`.
  */
-const filler = /[\\'"`^]|\p{Cc}\[[\d;]{0,20}m|[\r\n][ \t]{0,80}|(?<=(\W))\1/uy;
+const fillerPattern = /[\\'"`^]|\p{Cc}\[[\d;]{0,20}m|[\r\n][ \t]{0,80}|(?<=(\W))\1/uy;
 const alphanumeric = /[a-z\d]/i;
 
 interface Reading {
@@ -47,7 +47,7 @@ class Search {
   }
 
   scan(text: string, lengthMin: number): Range[] {
-    const escapes = escapesIn(text);
+    const escapes = findEscapes(text);
     const startsByEnd = new Map<number, number>();
     // For each later position: the partial matches that reach it, and where each of them started.
     const pending = new Map<number, Map<string, number>>();
@@ -58,7 +58,7 @@ class Search {
       for (const { bytes, end } of this.#readingsAt(text, position, escapes.get(position))) {
         let partials = incomingMatches;
         for (const byte of bytes) {
-          partials = this.#extend([...partials, ['', position]], byte);
+          partials = this.#extendMatches([...partials, ['', position]], byte);
           for (const [matched, start] of partials) {
             if (matched.length >= lengthMin && this.#isMatch(matched, text, { start, end }))
               keepEarliest(startsByEnd, end, start);
@@ -73,7 +73,7 @@ class Search {
     return Array.from(startsByEnd, ([end, start]) => ({ start, end }));
   }
 
-  #extend(partials: readonly [string, number][], byte: string): [string, number][] {
+  #extendMatches(partials: readonly [string, number][], byte: string): [string, number][] {
     this.stepsLeft -= partials.length;
     if (this.stepsLeft < 0) return [];
     return partials
@@ -95,15 +95,15 @@ class Search {
     );
   }
 
-  #readingsAt(text: string, position: number, escaped: Escape | undefined): Reading[] {
+  #readingsAt(text: string, position: number, escapeSequence: Escape | undefined): Reading[] {
     const literal = String.fromCodePoint(text.codePointAt(position) ?? 0);
     if (alphanumeric.test(literal)) return [{ bytes: literal, end: position + 1 }];
     const readings = [
       { character: literal, end: position + literal.length },
-      ...(escaped ? [escaped] : []),
+      ...(escapeSequence ? [escapeSequence] : []),
     ].flatMap(({ character, end }) => this.#meaningsOf(character).map((bytes) => ({ bytes, end })));
-    filler.lastIndex = position;
-    return filler.test(text) ? [...readings, { bytes: '', end: filler.lastIndex }] : readings;
+    fillerPattern.lastIndex = position;
+    return fillerPattern.test(text) ? [...readings, { bytes: '', end: fillerPattern.lastIndex }] : readings;
   }
 
   #meaningsOf(character: string): readonly string[] {

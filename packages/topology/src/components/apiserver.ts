@@ -1,5 +1,5 @@
 import type { Flags, Site } from '../contract.js';
-import { addressList, describe } from '../describe.js';
+import { addressList, defineComponent } from '../describe.js';
 import { groups } from '../groups.js';
 import { exampleNodePort, ingressNodePorts, rangeText } from '../node-ports.js';
 
@@ -26,7 +26,7 @@ function unroutedCidrs({ network, settings: { clusterCidr } }: Site): string | u
  * How the apiserver component is run: its instance count, identity, ports and flags. ../contract.ts documents
  * the fields.
  */
-export const apiserver = describe({
+export const apiserver = defineComponent({
   kind: 'apiserver',
   about: 'Serves the Kubernetes API: validates each request, and reads and writes objects in etcd.',
   main: 'services/apiserver/dist/src/main.js',

@@ -1,11 +1,11 @@
-import { addressList, describe, memberList } from '../describe.js';
+import { addressList, defineComponent, memberList } from '../describe.js';
 import { groups } from '../groups.js';
 
 /**
  * How the chaos component is run: its instance count, identity, ports and flags. ../contract.ts documents the
  * fields.
  */
-export const chaos = describe({
+export const chaos = defineComponent({
   kind: 'chaos',
   about: 'Injects and heals faults on request, and checks what clients observed during them.',
   main: 'services/chaos/dist/src/main.js',

@@ -1,17 +1,17 @@
-import { addressList, describe } from '../describe.js';
+import { addressList, defineComponent } from '../describe.js';
 import { ingressNodePorts } from '../node-ports.js';
 
 /**
  * How the cloud-controller-manager component is run: its instance count, identity, ports and flags.
  * ../contract.ts documents the fields.
  */
-export const cloudControllerManager = describe({
+export const cloudControllerManager = defineComponent({
   kind: 'cloud-controller-manager',
   about: 'Acts as the cloud provider: assigns load balancer addresses, serves Ingresses, and attaches disks.',
   main: 'services/cloud-controller-manager/dist/src/main.js',
   // In containers an instance shares a node's machine, so Ingresses need a standby in case that node fails.
   instanceCount: (topology) => (topology.containers === true && topology.nodes > 1 ? 2 : 1),
-  elected: true,
+  usesLeaderElection: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:cloud-controller-manager' },
   ports: { wire: { offset: 73, container: 10_258 } },

@@ -1,16 +1,16 @@
-import { addressList, describe } from '../describe.js';
+import { addressList, defineComponent } from '../describe.js';
 import { programFlags } from '../program.js';
 
 /**
  * How the controller-manager component is run: its instance count, identity, ports and flags. ../contract.ts
  * documents the fields.
  */
-export const controllerManager = describe({
+export const controllerManager = defineComponent({
   kind: 'controller-manager',
   about: 'Runs the controllers, which move the actual state of the cluster toward the desired state.',
   main: 'services/controller-manager/dist/src/main.js',
   instanceCount: (topology) => topology.electedInstances,
-  elected: true,
+  usesLeaderElection: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-controller-manager', sharedKeys: ['sa.key', 'ca.key'] },
   ports: { wire: { offset: 31, container: 6500 } },

@@ -1,11 +1,11 @@
-import { addressList, describe, memberList } from '../describe.js';
+import { addressList, defineComponent, memberList } from '../describe.js';
 import { groups } from '../groups.js';
 
 /**
  * How the dashboard component is run: its instance count, identity, ports and flags. ../contract.ts documents
  * the fields.
  */
-export const dashboard = describe({
+export const dashboard = defineComponent({
   kind: 'dashboard',
   about: 'Serves the dashboard, which shows the messages between all other components.',
   main: 'services/dashboard/dist/src/main.js',

@@ -1,10 +1,10 @@
-import { addressList, describe, memberList } from '../describe.js';
+import { addressList, defineComponent, memberList } from '../describe.js';
 
 /**
  * How the dns component is run: its instance count, identity, ports and flags. ../contract.ts documents the
  * fields.
  */
-export const dns = describe({
+export const dns = defineComponent({
   kind: 'dns',
   about: 'Resolves DNS queries from pods, such as the name of a Service.',
   main: 'services/dns/dist/src/main.js',

@@ -1,10 +1,10 @@
-import { addressList, describe, memberList } from '../describe.js';
+import { addressList, defineComponent, memberList } from '../describe.js';
 
 /**
  * How the endpoint component is run: its instance count, identity, ports and flags. ../contract.ts documents
  * the fields.
  */
-export const endpoint = describe({
+export const endpoint = defineComponent({
   kind: 'endpoint',
   about: 'The API address for kubectl: forwards each connection to a healthy apiserver.',
   main: 'services/kube-proxy/dist/src/endpoint-main.js',

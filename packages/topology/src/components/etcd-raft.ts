@@ -1,11 +1,11 @@
-import { describe, memberList } from '../describe.js';
+import { defineComponent, memberList } from '../describe.js';
 import { groups } from '../groups.js';
 
 /**
  * How the etcd-raft component is run: its instance count, identity, ports and flags. ../contract.ts documents
  * the fields.
  */
-export const etcdRaft = describe({
+export const etcdRaft = defineComponent({
   kind: 'etcd-raft',
   about: 'An etcd member: stores all objects, and replicates each write to the other members with Raft.',
   main: 'services/etcd-raft/dist/src/main.js',

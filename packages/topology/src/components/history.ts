@@ -1,11 +1,11 @@
-import { addressList, describe, memberList } from '../describe.js';
+import { addressList, defineComponent, memberList } from '../describe.js';
 import { groups } from '../groups.js';
 
 /**
  * How the history component is run: its instance count, identity, ports and flags. ../contract.ts documents
  * the fields.
  */
-export const history = describe({
+export const history = defineComponent({
   kind: 'history',
   about: 'Records incidents, logs, object changes, traces and resource usage, even during an outage.',
   main: 'services/history/dist/src/main.js',

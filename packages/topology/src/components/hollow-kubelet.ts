@@ -1,11 +1,11 @@
-import { addressList, describe } from '../describe.js';
+import { addressList, defineComponent } from '../describe.js';
 import { groups } from '../groups.js';
 
 /**
  * How the hollow-kubelet component is run: its instance count, identity, ports and flags. ../contract.ts
  * documents the fields.
  */
-export const hollowKubelet = describe({
+export const hollowKubelet = defineComponent({
   kind: 'hollow-kubelet',
   about: 'Simulates many nodes, whose pods become ready without running anything.',
   main: 'services/kubelet/dist/src/hollow-main.js',

@@ -1,10 +1,10 @@
-import { addressList, describe } from '../describe.js';
+import { addressList, defineComponent } from '../describe.js';
 
 /**
  * How the kube-proxy component is run: its instance count, identity, ports and flags. ../contract.ts
  * documents the fields.
  */
-export const kubeProxy = describe({
+export const kubeProxy = defineComponent({
   kind: 'kube-proxy',
   about: 'Implements Services on a node: forwards each connection to one of their pods.',
   main: 'services/kube-proxy/dist/src/main.js',

@@ -1,4 +1,4 @@
-import { addressList, describe } from '../describe.js';
+import { addressList, defineComponent } from '../describe.js';
 import { groups } from '../groups.js';
 
 /**
@@ -19,7 +19,7 @@ function formatNodeLabels(labels: Readonly<Record<string, string>> = {}): string
  * How the kubelet component is run: its instance count, identity, ports and flags. ../contract.ts documents
  * the fields.
  */
-export const kubelet = describe({
+export const kubelet = defineComponent({
   kind: 'kubelet',
   about: 'The kubelet of a node: it runs the pods that are bound to the node, and reports their state.',
   main: 'services/kubelet/dist/src/main.js',

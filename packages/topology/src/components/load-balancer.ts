@@ -1,4 +1,4 @@
-import { addressList, describe } from '../describe.js';
+import { addressList, defineComponent } from '../describe.js';
 import { publishedNodePorts, rangeText } from '../node-ports.js';
 import { kubeProxy } from './kube-proxy.js';
 import { kubelet } from './kubelet.js';
@@ -7,7 +7,7 @@ import { kubelet } from './kubelet.js';
  * How the load-balancer component is run: its instance count, identity, ports and flags. ../contract.ts
  * documents the fields.
  */
-export const loadBalancer = describe({
+export const loadBalancer = defineComponent({
   kind: 'load-balancer',
   about: 'Publishes Services on your machine: forwards each NodePort connection to a healthy node.',
   main: 'services/kube-proxy/dist/src/load-balancer-main.js',

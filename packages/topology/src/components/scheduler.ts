@@ -1,16 +1,16 @@
-import { addressList, describe } from '../describe.js';
+import { addressList, defineComponent } from '../describe.js';
 import { programFlags } from '../program.js';
 
 /**
  * How the scheduler component is run: its instance count, identity, ports and flags. ../contract.ts documents
  * the fields.
  */
-export const scheduler = describe({
+export const scheduler = defineComponent({
   kind: 'scheduler',
   about: 'Chooses a node for each new pod.',
   main: 'services/scheduler/dist/src/main.js',
   instanceCount: (topology) => topology.electedInstances,
-  elected: true,
+  usesLeaderElection: true,
   calledKinds: ['apiserver'],
   identity: { user: () => 'system:kube-scheduler' },
   ports: { wire: { offset: 41, container: 6500 } },

@@ -49,7 +49,7 @@ export const nodeCapability = {
   volumeMountGroup: 6,
 };
 
-const empty = message({});
+const emptyMessage = message({});
 const typed = message({ type: int(1) });
 const capability = message({ rpc: packedReader(1, () => typed) });
 const capabilities = message({ capabilities: many(1, () => capability) });
@@ -70,7 +70,7 @@ const accessMode = message({
 export type AccessMode = Message<typeof accessMode>['mode'];
 const mountVolume = message({ fsType: text(1), mountFlags: manyTexts(2), volumeMountGroup: text(3) });
 const volumeCapability = message({
-  block: packedReader(1, () => empty),
+  block: packedReader(1, () => emptyMessage),
   mount: packedReader(2, () => mountVolume),
   accessMode: packedReader(3, () => accessMode),
 });
@@ -104,18 +104,18 @@ const defineMethod = <Request, Response>(method: string, request: Request, respo
 
 /** The Identity service, which a driver serves on each of its sockets. */
 export const identityCalls = {
-  getPluginInfo: defineMethod('Identity/GetPluginInfo', empty, message({ name: text(1), vendorVersion: text(2) })),
+  getPluginInfo: defineMethod('Identity/GetPluginInfo', emptyMessage, message({ name: text(1), vendorVersion: text(2) })),
   getPluginCapabilities: defineMethod(
     'Identity/GetPluginCapabilities',
-    empty,
+    emptyMessage,
     message({ capabilities: many(1, () => pluginCapability) }),
   ),
-  probe: defineMethod('Identity/Probe', empty, message({ ready: packedReader(1, () => optionalBool) })),
+  probe: defineMethod('Identity/Probe', emptyMessage, message({ ready: packedReader(1, () => optionalBool) })),
 };
 
 export const controllerCalls = {
   ...identityCalls,
-  controllerGetCapabilities: defineMethod('Controller/ControllerGetCapabilities', empty, capabilities),
+  controllerGetCapabilities: defineMethod('Controller/ControllerGetCapabilities', emptyMessage, capabilities),
   createVolume: defineMethod(
     'Controller/CreateVolume',
     message({
@@ -128,7 +128,7 @@ export const controllerCalls = {
     }),
     message({ volume: packedReader(1, () => volume) }),
   ),
-  deleteVolume: defineMethod('Controller/DeleteVolume', message({ volumeId: text(1) }), empty),
+  deleteVolume: defineMethod('Controller/DeleteVolume', message({ volumeId: text(1) }), emptyMessage),
   controllerPublishVolume: defineMethod(
     'Controller/ControllerPublishVolume',
     message({ volumeId: text(1), nodeId: text(2), volumeCapability: packedReader(3, () => volumeCapability) }),
@@ -137,7 +137,7 @@ export const controllerCalls = {
   controllerUnpublishVolume: defineMethod(
     'Controller/ControllerUnpublishVolume',
     message({ volumeId: text(1), nodeId: text(2) }),
-    empty,
+    emptyMessage,
   ),
   validateVolumeCapabilities: defineMethod(
     'Controller/ValidateVolumeCapabilities',
@@ -163,23 +163,23 @@ export const controllerCalls = {
 export const registrationCalls = {
   getInfo: {
     path: '/pluginregistration.Registration/GetInfo',
-    request: empty,
+    request: emptyMessage,
     response: message({ type: text(1), name: text(2), endpoint: text(3), supportedVersions: manyTexts(4) }),
   },
   notifyRegistrationStatus: {
     path: '/pluginregistration.Registration/NotifyRegistrationStatus',
     request: message({ pluginRegistered: bool(1), error: text(2) }),
-    response: empty,
+    response: emptyMessage,
   },
 };
 
 export const nodeCalls = {
   ...identityCalls,
   ...registrationCalls,
-  nodeGetCapabilities: defineMethod('Node/NodeGetCapabilities', empty, capabilities),
+  nodeGetCapabilities: defineMethod('Node/NodeGetCapabilities', emptyMessage, capabilities),
   nodeGetInfo: defineMethod(
     'Node/NodeGetInfo',
-    empty,
+    emptyMessage,
     message({ nodeId: text(1), maxVolumesPerNode: int(2), accessibleTopology: packedReader(3, () => topology) }),
   ),
   nodeStageVolume: defineMethod(
@@ -192,12 +192,12 @@ export const nodeCalls = {
       secrets: textMap(5),
       volumeContext: textMap(6),
     }),
-    empty,
+    emptyMessage,
   ),
   nodeUnstageVolume: defineMethod(
     'Node/NodeUnstageVolume',
     message({ volumeId: text(1), stagingTargetPath: text(2) }),
-    empty,
+    emptyMessage,
   ),
   nodePublishVolume: defineMethod(
     'Node/NodePublishVolume',
@@ -211,12 +211,12 @@ export const nodeCalls = {
       secrets: textMap(7),
       volumeContext: textMap(8),
     }),
-    empty,
+    emptyMessage,
   ),
   nodeUnpublishVolume: defineMethod(
     'Node/NodeUnpublishVolume',
     message({ volumeId: text(1), targetPath: text(2) }),
-    empty,
+    emptyMessage,
   ),
   nodeExpandVolume: defineMethod(
     'Node/NodeExpandVolume',

@@ -33,7 +33,7 @@ export class GrpcChannel {
   }
 
   /** Returns the transport function that `createGrpcClient` takes. */
-  exchange(timeoutMs: number): Exchange {
+  createExchange(timeoutMs: number): Exchange {
     return (path, request) => this.#send(path, request, timeoutMs);
   }
 
@@ -71,7 +71,7 @@ export class GrpcChannel {
       stream.on('end', () => {
         const code = Number(status['grpc-status'] ?? grpcCode.unavailable);
         if (code !== grpcCode.ok)
-          return fail(code, decodeMessage(String(status['grpc-message'] ?? `gRPC status ${code}`)));
+          return fail(code, decodeStatusMessage(String(status['grpc-message'] ?? `gRPC status ${code}`)));
         resolve(Buffer.concat(parts).subarray(frameHeaderBytes));
       });
       stream.end(frameMessage(request));
@@ -126,7 +126,7 @@ export function formatGrpcTimeout(ms: number): string {
 }
 
 /** gRPC percent-encodes its status messages. */
-function decodeMessage(text: string): string {
+function decodeStatusMessage(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

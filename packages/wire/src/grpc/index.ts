@@ -8,5 +8,5 @@ export {
   grpcErrorText,
   required,
 } from './contract.js';
-export { createGrpcClient, type Exchange, exchangeOf } from './methods.js';
+export { createGrpcClient, type Exchange, createDispatcher } from './methods.js';
 export { serveGrpc } from './server.adapter.js';

@@ -8,7 +8,7 @@ export type Exchange = (path: string, request: Uint8Array) => Promise<Uint8Array
  * Builds the server side of a gRPC service: a function that decodes a request, runs its handler and encodes
  * the response.
  */
-export function exchangeOf<C extends ServiceDefinition>(service: C, handlers: GrpcHandlers<C>): Exchange {
+export function createDispatcher<C extends ServiceDefinition>(service: C, handlers: GrpcHandlers<C>): Exchange {
   const methodsByPath = new Map(Object.entries(service).map(([name, method]) => [method.path, { name, ...method }]));
   return async (path, request) => {
     const method = methodsByPath.get(path);

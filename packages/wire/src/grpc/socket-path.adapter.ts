@@ -19,6 +19,6 @@ export function shortSocketPath(path: string): { readonly path: string; release(
     throw new Error(
       `the path of a Unix socket can have ${pathBytesMax} bytes; choose a shorter one than ${path}`,
     );
-  const folder = openSync(dirname(path), 'r');
-  return { path: `/proc/self/fd/${folder}/${name}`, release: () => closeSync(folder) };
+  const folderFd = openSync(dirname(path), 'r');
+  return { path: `/proc/self/fd/${folderFd}/${name}`, release: () => closeSync(folderFd) };
 }

@@ -105,7 +105,7 @@ function single<Out, In>(id: number, kind: Kind<Out, In>): Omit<Field<Out, In>, 
     wire,
     initial: () => kind.zero,
     read: (reader, actualWireType) => {
-      expectWire(id, actualWireType, wire);
+      requireWireType(id, actualWireType, wire);
       return kind.read(reader);
     },
     write: (writer, value) => {
@@ -116,7 +116,7 @@ function single<Out, In>(id: number, kind: Kind<Out, In>): Omit<Field<Out, In>, 
   };
 }
 
-function expectWire(id: number, actualWireType: number, expectedWireType: number): void {
+function requireWireType(id: number, actualWireType: number, expectedWireType: number): void {
   if (actualWireType !== expectedWireType) throw new ProtobufError(`field ${id} has wire type ${actualWireType}, not ${expectedWireType}`);
 }
 
@@ -249,7 +249,7 @@ function repeated<Out, In>(id: number, kind: Kind<Out, In>): Field<Out[], readon
     // Decoders must accept numbers packed or one by one, whatever the schema says.
     read: (reader, actualWireType, before = []) => {
       if (!(packed && actualWireType === lengthDelimited)) {
-        expectWire(id, actualWireType, wire);
+        requireWireType(id, actualWireType, wire);
         before.push(kind.read(reader));
       } else for (const submessage = reader.subReader(); !submessage.done; ) before.push(kind.read(submessage));
       return before;

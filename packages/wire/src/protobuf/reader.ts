@@ -21,10 +21,10 @@ export class ProtobufReader extends ByteReader {
   constructor(buffer: Uint8Array, offset?: number, end?: number, depth = 0) {
     super(buffer, offset, end);
     this.#depth = depth;
-    if (depth > depthMax) throw this.error(`messages nested deeper than ${depthMax}`);
+    if (depth > depthMax) throw this.createError(`messages nested deeper than ${depthMax}`);
   }
 
-  protected override error(message: string): ProtobufError {
+  protected override createError(message: string): ProtobufError {
     return new ProtobufError(message);
   }
 
@@ -50,6 +50,6 @@ export class ProtobufReader extends ByteReader {
     else if (wireType === wireTypes.lengthDelimited) this.skipBytes(this.uint());
     else if (wireType === wireTypes.fixed64) this.skipBytes(8);
     else if (wireType === wireTypes.fixed32) this.skipBytes(4);
-    else throw this.error(`no such wire type: ${wireType}`);
+    else throw this.createError(`no such wire type: ${wireType}`);
   }
 }

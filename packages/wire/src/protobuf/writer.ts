@@ -118,10 +118,10 @@ export class ProtobufWriter {
   #reserve(size: number): number {
     if (size > this.#contentStart) {
       const used = this.size;
-      const grown = Buffer.allocUnsafe(Math.max(2 * this.#buffer.length, used + size + headroomBytes));
-      this.#buffer.copy(grown, grown.length - used, this.#contentStart);
-      this.#contentStart = grown.length - used;
-      this.#buffer = grown;
+      const newBuffer = Buffer.allocUnsafe(Math.max(2 * this.#buffer.length, used + size + headroomBytes));
+      this.#buffer.copy(newBuffer, newBuffer.length - used, this.#contentStart);
+      this.#contentStart = newBuffer.length - used;
+      this.#buffer = newBuffer;
     }
     this.#contentStart -= size;
     return this.#contentStart;

@@ -44,7 +44,7 @@ export class SpdyClient {
     const reader = new FrameReader();
     try {
       for await (const chunk of this.#transport.source)
-        for (const frame of reader.push(chunk)) await this.#handle(frame);
+        for (const frame of reader.push(chunk)) await this.#handleFrame(frame);
     } finally {
       this.#closed = true;
       this.#codec.close();
@@ -80,7 +80,7 @@ export class SpdyClient {
     this.#transport.close();
   }
 
-  async #handle(frame: Frame): Promise<void> {
+  async #handleFrame(frame: Frame): Promise<void> {
     switch (frame.type) {
       case 'data': {
         const inbox = this.#streams.get(frame.stream);

@@ -26,7 +26,7 @@ const tail = [
   't=iso-8859-1,utf-,*,enq=0.',
 ];
 
-function dictionary(): Uint8Array {
+function buildDictionary(): Uint8Array {
   const encodedWords = [...wordLines.flatMap((line) => line.split(' ')), ...lastWords].map((word) => {
     const bytes = Buffer.alloc(4 + word.length);
     bytes.writeUInt32BE(word.length);
@@ -36,4 +36,4 @@ function dictionary(): Uint8Array {
   return Buffer.concat([...encodedWords, Buffer.from(tail.join(''), 'latin1')]);
 }
 
-export const headerDictionary = dictionary();
+export const headerDictionary = buildDictionary();

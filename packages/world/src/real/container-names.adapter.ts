@@ -77,11 +77,11 @@ function resolveWithTimeout(name: string): Promise<string[]> {
   return new Promise((resolve, reject) => {
     // The rejection is deferred with setImmediate, because after a stall of this process, timers fire before
     // a response that has already arrived is read.
-    const giveUp = () => {
+    const onTimeout = () => {
       if (unresponsiveNames.size < unresponsiveNamesMax) unresponsiveNames.add(name);
       setImmediate(() => reject(lookupError(name, 'EAI_AGAIN')));
     };
-    const timer = setTimeout(giveUp, unresponsiveNames.has(name) ? unresponsiveNameMs : responseMs);
+    const timer = setTimeout(onTimeout, unresponsiveNames.has(name) ? unresponsiveNameMs : responseMs);
     query(name)
       .then((addresses) => {
         unresponsiveNames.delete(name);
@@ -95,8 +95,8 @@ function resolveWithTimeout(name: string): Promise<string[]> {
 async function query(name: string): Promise<string[]> {
   // A shared resolver would cache Docker's responses for ten minutes, and containers can change address.
   const resolver = new dns.promises.Resolver({ timeout: 3 * responseMs, tries: 1 });
-  const domains = wordsOf('/etc/resolv.conf').findLast(([key]) => key === 'search' || key === 'domain') ?? [];
-  const qualified = domains.slice(1).flatMap((domain) => (domain === '.' ? [] : `${name}.${domain}`));
+  const searchLine = wordsOf('/etc/resolv.conf').findLast(([key]) => key === 'search' || key === 'domain') ?? [];
+  const qualified = searchLine.slice(1).flatMap((domain) => (domain === '.' ? [] : `${name}.${domain}`));
   const errorCodes: string[] = [];
   for (const candidate of [name, ...qualified]) {
     try {

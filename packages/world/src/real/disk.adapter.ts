@@ -71,8 +71,8 @@ function syncDirectory(path: string): Promise<void> {
 async function makeDirectories(path: string): Promise<void> {
   const make = () =>
     mkdir(path).catch(async (error: unknown) => {
-      const existing = codeOf(error) === 'ENOENT' ? undefined : await stat(path).catch(() => undefined);
-      if (existing?.isDirectory() !== true) throw error;
+      const existingStats = codeOf(error) === 'ENOENT' ? undefined : await stat(path).catch(() => undefined);
+      if (existingStats?.isDirectory() !== true) throw error;
     });
   try {
     await make();
@@ -135,13 +135,13 @@ class RealFile implements DiskFile {
     return withDiskErrors(this.path, async () => {
       const { buffer: memory } = Buffer.allocUnsafeSlow(length);
       const buffer = new Uint8Array(memory);
-      let filled = 0;
-      while (filled < length) {
-        const { bytesRead } = await this.#handle.read(buffer, filled, length - filled, position + filled);
+      let filledBytes = 0;
+      while (filledBytes < length) {
+        const { bytesRead } = await this.#handle.read(buffer, filledBytes, length - filledBytes, position + filledBytes);
         if (bytesRead === 0) break;
-        filled += bytesRead;
+        filledBytes += bytesRead;
       }
-      return buffer.subarray(0, filled);
+      return buffer.subarray(0, filledBytes);
     });
   }
 

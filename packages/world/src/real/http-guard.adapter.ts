@@ -20,7 +20,7 @@ export interface HttpHandlers {
  */
 export function serveHttpSafely(server: Server, { request, upgrade, onError }: HttpHandlers): void {
   server.on('request', (incoming, response) => {
-    guarded(
+    runGuarded(
       () => request(incoming, response),
       (error) => {
         onError(error);
@@ -36,7 +36,7 @@ export function serveHttpSafely(server: Server, { request, upgrade, onError }: H
     // An upgraded socket no longer belongs to the server, so nobody else would listen to its errors.
     socket.on('error', () => socket.destroy());
     const writtenBefore = bytesWritten(socket);
-    guarded(
+    runGuarded(
       () => upgrade(incoming, socket, head),
       (error) => {
         onError(error);
@@ -48,7 +48,7 @@ export function serveHttpSafely(server: Server, { request, upgrade, onError }: H
 }
 
 /** Time in which a client may send the rest of a request that is too long. */
-const drainMs = 5_000;
+const drainTimeoutMs = 5_000;
 const statusByErrorCode: Readonly<Record<string, number>> = {
   HPE_HEADER_OVERFLOW: 431,
   HPE_CHUNK_EXTENSIONS_OVERFLOW: 413,
@@ -61,10 +61,10 @@ const statusByErrorCode: Readonly<Record<string, number>> = {
  * client loses the response.
  */
 export function rejectUnreadableRequests(server: Server): void {
-  const draining = new WeakSet<Duplex>();
+  const drainingSockets = new WeakSet<Duplex>();
   server.on('clientError', (error, socket) => {
     // The parser repeats its error for each further chunk of the request. Only the first gets a response.
-    if (draining.has(socket)) return;
+    if (drainingSockets.has(socket)) return;
     const status = statusByErrorCode[codeOf(error)] ?? 400;
     const response = propertiesOf(socket)._httpMessage as ServerResponse | null | undefined;
     const canRespond = socket.writable && response?.headersSent !== true;
@@ -73,15 +73,15 @@ export function rejectUnreadableRequests(server: Server): void {
       socket.destroy();
       return;
     }
-    draining.add(socket);
+    drainingSockets.add(socket);
     socket.end();
-    const timer = setTimeout(() => socket.destroy(), drainMs).unref();
+    const timer = setTimeout(() => socket.destroy(), drainTimeoutMs).unref();
     socket.on('close', () => clearTimeout(timer));
   });
 }
 
 /** Runs `work` and passes its error or rejection to `onError`. */
-function guarded(work: () => void | Promise<void>, onError: (error: unknown) => void): void {
+function runGuarded(work: () => void | Promise<void>, onError: (error: unknown) => void): void {
   try {
     Promise.resolve(work()).catch(onError);
   } catch (error) {

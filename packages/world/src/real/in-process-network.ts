@@ -31,7 +31,7 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
   const listeners = new Map<string, OpenListener>();
   let connectionCount = 0;
   let nextPort = firstFreePort;
-  const freePort = (host: string): number => {
+  const findFreePort = (host: string): number => {
     for (let tried = firstFreePort; tried <= portMax; tried += 1) {
       const port = nextPort;
       nextPort = nextPort === portMax ? firstFreePort : nextPort + 1;
@@ -42,7 +42,7 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
   return {
     listen: async (options): Promise<Listener> => {
       const { host } = options.address;
-      const port = options.address.port === 0 ? freePort(host) : options.address.port;
+      const port = options.address.port === 0 ? findFreePort(host) : options.address.port;
       const key = keyOf({ host, port });
       if (listeners.has(key)) throw new NetworkError('addressInUse', `${key} is in use`);
       const listener: OpenListener = { options, address: { host, port }, serverEnds: new Set() };
@@ -140,7 +140,7 @@ class ConnectionEnd implements Connection {
 
   start(handlers: ConnectionHandlers): void {
     this.#handlers = handlers;
-    if (this.#inbox.length > 0) this.#deliverSoon();
+    if (this.#inbox.length > 0) this.#scheduleDelivery();
   }
 
   send(parts: readonly Uint8Array[]): void {
@@ -168,11 +168,11 @@ class ConnectionEnd implements Connection {
       this.#inboxBytes += delivery.data.byteLength;
     }
     this.#inbox.push(delivery);
-    if (this.#handlers !== undefined) this.#deliverSoon();
+    if (this.#handlers !== undefined) this.#scheduleDelivery();
   }
 
   /** The other end's inbox is empty again. */
-  drained(): void {
+  notifyDrained(): void {
     if (!this.#closeReported) this.#handlers?.drain();
   }
 
@@ -181,7 +181,7 @@ class ConnectionEnd implements Connection {
     this.#inboxBytes = 0;
   }
 
-  #deliverSoon(): void {
+  #scheduleDelivery(): void {
     if (this.#isDelivering) return;
     this.#isDelivering = true;
     this.#timers.setImmediate(() => this.#deliver());
@@ -204,6 +204,6 @@ class ConnectionEnd implements Connection {
       }
     }
     const hadMessages = inbox.some(({ is }) => is === 'message');
-    if (this.#inbox.length === 0 && hadMessages && !this.#isClosed) this.otherEnd?.drained();
+    if (this.#inbox.length === 0 && hadMessages && !this.#isClosed) this.otherEnd?.notifyDrained();
   }
 }

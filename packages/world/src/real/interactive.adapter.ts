@@ -2,7 +2,7 @@ import { type ChildProcess as NodeChild, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { Readable, Writable } from 'node:stream';
 import { codeOf } from '../helpers.js';
-import { findScript, resizeCommand, terminalCommand, terminalReport } from '../terminal-command.js';
+import { findScriptUtility, resizeCommand, terminalCommand, terminalReport } from '../terminal-command.js';
 import type { ExitStatus, InteractiveProcess, Processes, Signal, TerminalSize } from '../world.js';
 import { type ChildPipes, openPipes } from './pipes.adapter.js';
 
@@ -22,7 +22,7 @@ export const startInteractive: Processes['interactive'] = async (options) => {
   const disk = { exists: async (file: string) => existsSync(file) };
   const argv = [options.command, ...options.args];
   const [command = '', ...args] = terminal
-    ? terminalCommand(argv, { report: reportDescriptor, shell, script: await findScript(disk, searchPath) })
+    ? terminalCommand(argv, { report: reportDescriptor, shell, script: await findScriptUtility(disk, searchPath) })
     : argv;
   const pipes = await openPipes();
   try {

@@ -127,13 +127,13 @@ const networkErrorCodes: Readonly<Record<string, NetworkErrorCode>> = {
 /** The wording of Go's TLS library, so that users can search for the same error as in Kubernetes. */
 const expiredText = 'tls: failed to verify certificate: x509: certificate has expired or is not yet valid';
 
-function networkError(error: unknown, doing: string): NetworkError {
+function networkError(error: unknown, action: string): NetworkError {
   const code = codeOf(error);
   const text = messageOf(error);
   const message = ['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'].includes(code) ? expiredText : text;
   return new NetworkError(
     networkErrorCodes[code] ?? (/ERR_TLS|CERT|SSL|certificate/i.test(code + message) ? 'tls' : 'unreachable'),
-    `${doing}: ${message}`,
+    `${action}: ${message}`,
     {
       cause: error,
     },
@@ -218,7 +218,7 @@ function unpooledBytes(data: Buffer): Uint8Array {
 
 async function listen(options: ListenOptions): Promise<Listener> {
   const { host, port } = options.address;
-  const https = createServer({
+  const httpsServer = createServer({
     ca: options.tls.caPem,
     cert: options.tls.certPem,
     key: options.tls.keyPem,
@@ -228,14 +228,14 @@ async function listen(options: ListenOptions): Promise<Listener> {
     handshakeTimeout: handshakeTimeoutMs,
   });
   const server = new WebSocketServer({
-    server: https,
+    server: httpsServer,
     perMessageDeflate: false,
     maxPayload: options.messageBytesMax,
     skipUTF8Validation: true,
     clientTracking: true,
     handleProtocols: (offered) => (offered.has(subprotocol) ? subprotocol : false),
   });
-  serveHttpSafely(https, {
+  serveHttpSafely(httpsServer, {
     request: (request, response) => {
       const respond = ({ status, contentType, text }: Page) => {
         response.writeHead(status, { 'content-type': contentType });
@@ -258,18 +258,18 @@ async function listen(options: ListenOptions): Promise<Listener> {
   });
   server.on('error', () => undefined); // The https server reports the same errors.
   await new Promise<void>((resolve, reject) => {
-    https.once('error', (error) => reject(networkError(error, `cannot listen on ${host}:${port}`)));
-    https.listen({ host, port, backlog: 511 }, resolve);
+    httpsServer.once('error', (error) => reject(networkError(error, `cannot listen on ${host}:${port}`)));
+    httpsServer.listen({ host, port, backlog: 511 }, resolve);
   });
-  const boundAddress = https.address();
+  const boundAddress = httpsServer.address();
   return {
     address: { host, port: isAddressInfo(boundAddress) ? boundAddress.port : port },
     close: () =>
       new Promise((resolve) => {
         for (const client of server.clients) client.terminate();
         server.close();
-        https.close(() => resolve());
-        https.closeAllConnections();
+        httpsServer.close(() => resolve());
+        httpsServer.closeAllConnections();
       }),
   };
 }

@@ -41,7 +41,7 @@ export async function openAnonymousPipes(shellPath: string): Promise<ChildPipes>
   const shell = spawn(shellPath, [script], { argv0: 'sh', env: {}, cwd: '/' });
   const exited = once(shell, 'close');
   let output = '';
-  let errors = '';
+  let errorOutput = '';
   const reportedPaths = () => output.split('\n').slice(0, -1);
   const responded = new Promise<void>((resolve) => {
     shell.stdout.on('data', (chunk: Buffer) => {
@@ -50,14 +50,14 @@ export async function openAnonymousPipes(shellPath: string): Promise<ChildPipes>
     });
     // Stops waiting at any error output, because a shell whose pipeline partly failed does not exit.
     shell.stderr.on('data', (chunk: Buffer) => {
-      errors += chunk.toString();
+      errorOutput += chunk.toString();
       resolve();
     });
   });
   await Promise.race([responded, exited]);
   try {
     if (reportedPaths().length < 3)
-      throw new Error(`${shellPath} cannot create pipes: ${errors.trim() || 'it ended'}`);
+      throw new Error(`${shellPath} cannot create pipes: ${errorOutput.trim() || 'it ended'}`);
     return openPipeEnds(reportedPaths());
   } finally {
     // Wait for the shell to exit: until then it also holds the pipes.
@@ -86,7 +86,7 @@ async function namedPipes(): Promise<ChildPipes> {
   }
 }
 
-function openPipeEnds([input = '', output = '', errors = '']: readonly string[]): ChildPipes {
+function openPipeEnds([input = '', output = '', stderrPath = '']: readonly string[]): ChildPipes {
   const opened: number[] = [];
   const openTracked = (path: string, flags: number): number => {
     const descriptor = openSync(path, flags);
@@ -97,7 +97,7 @@ function openPipeEnds([input = '', output = '', errors = '']: readonly string[])
     const descriptors: [number, number, number] = [
       openTracked(input, O_RDONLY),
       openTracked(output, O_WRONLY),
-      openTracked(errors, O_WRONLY),
+      openTracked(stderrPath, O_WRONLY),
     ];
     const reader = (path: string) =>
       new Socket({ fd: openTracked(path, O_RDONLY | O_NONBLOCK), readable: true, writable: false });
@@ -105,7 +105,7 @@ function openPipeEnds([input = '', output = '', errors = '']: readonly string[])
       descriptors,
       stdin: new Socket({ fd: openTracked(input, O_WRONLY | O_NONBLOCK), readable: false, writable: true }),
       stdout: reader(output),
-      stderr: reader(errors),
+      stderr: reader(stderrPath),
       closeDescriptors: () => {
         for (const descriptor of descriptors) closeSync(descriptor);
       },

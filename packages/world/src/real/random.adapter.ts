@@ -16,10 +16,10 @@ function takeRandomBytes(length: number): Uint8Array {
     randomFillSync(pool);
     usedBytes = 0;
   }
-  const drawn = pool.slice(usedBytes, usedBytes + length);
+  const result = pool.slice(usedBytes, usedBytes + length);
   pool.fill(0, usedBytes, usedBytes + length);
   usedBytes += length;
-  return drawn;
+  return result;
 }
 
 export const realRandom: Random = {

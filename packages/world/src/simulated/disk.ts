@@ -91,13 +91,13 @@ export class SimulatedDisk {
     const { random } = this.#kernel;
     let content: Uint8Array = file.synced.slice();
     for (const { position, data } of file.dirty) {
-      const fate = random.next();
-      if (fate < 0.4) continue;
-      if (fate < 0.6) {
+      const roll = random.next();
+      if (roll < 0.4) continue;
+      if (roll < 0.6) {
         content = overlay(content, position, data);
         continue;
       }
-      const prefix = fate < 0.8;
+      const prefix = roll < 0.8;
       const stop = random.int(Math.ceil(data.byteLength / sectorBytes) + 1);
       for (let sector = 0; sector * sectorBytes < data.byteLength; sector += 1) {
         if (prefix ? sector >= stop : random.next() < 0.5) continue;
@@ -292,7 +292,7 @@ function resized(content: Uint8Array, size: number): Uint8Array {
  */
 function overlay(content: Uint8Array, position: number, data: Uint8Array): Uint8Array {
   const end = position + data.byteLength;
-  const result = end > content.byteLength ? grown(content, end) : content;
+  const result = end > content.byteLength ? grow(content, end) : content;
   result.set(data, position);
   return result;
 }
@@ -301,7 +301,7 @@ function overlay(content: Uint8Array, position: number, data: Uint8Array): Uint8
  * Enlarges the array. Memory past the end of a file belongs to that file and was never written, so it holds
  * zeros.
  */
-function grown(content: Uint8Array, size: number): Uint8Array {
+function grow(content: Uint8Array, size: number): Uint8Array {
   const { buffer, byteOffset, byteLength } = content;
   if (byteOffset === 0 && buffer.byteLength >= size) return new Uint8Array(buffer, 0, size);
   const result = new Uint8Array(new ArrayBuffer(Math.max(size, 2 * byteLength)), 0, size);

@@ -24,7 +24,7 @@ export interface WireFaults {
 }
 
 /** A message that has been sent but not yet delivered, as passed to `onSend`. */
-export interface Flight {
+export interface InFlightMessage {
   readonly from: string;
   readonly to: string;
   readonly data: Uint8Array;
@@ -64,7 +64,7 @@ export class SimulatedNetwork {
   #nextPort = 40_000;
 
   /** Called for each message that is sent. */
-  onSend: ((flight: Flight) => void) | undefined;
+  onSend: ((flight: InFlightMessage) => void) | undefined;
   /** Returns the generator for the delays and losses of a link. */
   readonly randomOf: (from: string, to: string) => Random;
 
@@ -99,10 +99,10 @@ export class SimulatedNetwork {
   crash(host: string): void {
     for (const [key, listener] of [...this.#listeners])
       if (listener.host === host) this.#listeners.delete(key);
-    for (const pipe of [...this.#pipes]) pipe.hostGone(host);
+    for (const pipe of [...this.#pipes]) pipe.onHostCrash(host);
   }
 
-  drop(pipe: Pipe): void {
+  removePipe(pipe: Pipe): void {
     this.#pipes.delete(pipe);
   }
 
@@ -192,7 +192,7 @@ class Pipe {
     return end === this.client ? this.server : this.client;
   }
 
-  hostGone(host: string): void {
+  onHostCrash(host: string): void {
     for (const end of [this.client, this.server]) {
       if (end.host !== host) continue;
       end.vanish();
@@ -358,14 +358,14 @@ class ConnectionEnd implements Connection {
     this.#closeStatus = { code: 1006, reason: '' };
     this.#closeReported = true;
     this.#handlers = undefined;
-    this.#network.drop(this.#pipe);
+    this.#network.removePipe(this.#pipe);
   }
 
   #finishClose(code: number, reason: string): void {
     if (this.#closeStatus !== undefined) return;
     this.#closeStatus = { code, reason };
     this.#stalledMessages = [];
-    this.#network.drop(this.#pipe);
+    this.#network.removePipe(this.#pipe);
     if (this.#handlers !== undefined) this.#reportClose();
   }
 

@@ -99,12 +99,12 @@ export class SimulatedProcesses {
     const output = new Output();
     if (stdout !== '') output.push(new TextEncoder().encode(stdout));
     void child.exited.then(() => output.end());
-    const empty = new Output();
-    empty.end();
+    const emptyOutput = new Output();
+    emptyOutput.end();
     return {
       ...child,
       stdout: output,
-      stderr: empty,
+      stderr: emptyOutput,
       write: async (data) => {
         if (echoes) output.push(data);
       },
@@ -127,17 +127,17 @@ export class SimulatedProcesses {
 /** Output of a simulated command. It is unbounded; tests keep it small. */
 class Output implements AsyncIterable<Uint8Array> {
   readonly #chunks: Uint8Array[] = [];
-  #exited = false;
+  #hasEnded = false;
   #wake: () => void = () => {};
 
   push(chunk: Uint8Array): void {
-    if (this.#exited) return;
+    if (this.#hasEnded) return;
     this.#chunks.push(chunk);
     this.#wake();
   }
 
   end(): void {
-    this.#exited = true;
+    this.#hasEnded = true;
     this.#wake();
   }
 
@@ -145,7 +145,7 @@ class Output implements AsyncIterable<Uint8Array> {
     for (;;) {
       const chunk = this.#chunks.shift();
       if (chunk !== undefined) yield chunk;
-      else if (this.#exited) return;
+      else if (this.#hasEnded) return;
       else
         await new Promise<void>((resolve) => {
           this.#wake = resolve;

@@ -22,10 +22,10 @@ export class SeededRandom implements Random {
     this.#a = seed >>> 0;
     this.#b = hash;
     this.#c = (seed / 2 ** 32) >>> 0;
-    for (let round = 0; round < 15; round += 1) this.#draw();
+    for (let round = 0; round < 15; round += 1) this.#nextUint32();
   }
 
-  #draw(): number {
+  #nextUint32(): number {
     const mixed = (this.#a + this.#b + this.#counter) >>> 0;
     this.#counter = (this.#counter + 1) >>> 0;
     this.#a = this.#b ^ (this.#b >>> 9);
@@ -36,7 +36,7 @@ export class SeededRandom implements Random {
   }
 
   next(): number {
-    return this.#draw() / 2 ** 32;
+    return this.#nextUint32() / 2 ** 32;
   }
 
   int(maxExclusive: number): number {
@@ -44,7 +44,7 @@ export class SeededRandom implements Random {
   }
 
   bytes(length: number): Uint8Array {
-    return Uint8Array.from({ length }, () => this.#draw() & 0xff);
+    return Uint8Array.from({ length }, () => this.#nextUint32() & 0xff);
   }
 
   uuid(): string {

@@ -26,7 +26,7 @@ interface Host {
   up: boolean;
   paused: boolean;
   /** Events that came due during the pause, in order. */
-  held: (() => void)[];
+  deferredEvents: (() => void)[];
   wallOffsetMs: number;
 }
 
@@ -44,7 +44,7 @@ export class Simulation {
   readonly #queue = new EventQueue();
   readonly #hosts = new Map<string, Host>();
   #nowMs = 0;
-  #events = 0;
+  #eventCount = 0;
   #hash = 0x811c9dc5;
 
   constructor(options: SimulationOptions) {
@@ -63,7 +63,7 @@ export class Simulation {
   }
 
   get events(): number {
-    return this.#events;
+    return this.#eventCount;
   }
 
   /** Hash of all events so far: their times, hosts and messages. */
@@ -73,7 +73,7 @@ export class Simulation {
 
   /** Starts the host, or restarts it after a crash, and returns its world. */
   world(name: string): World {
-    const host = this.#host(name);
+    const host = this.#ensureHost(name);
     host.up = true;
     const { incarnation } = host;
     const schedule = (delayMs: number, run: () => void): SimEvent =>
@@ -90,12 +90,12 @@ export class Simulation {
   }
 
   diskFaults(name: string): DiskFaults {
-    return this.#host(name).disk.faults;
+    return this.#ensureHost(name).disk.faults;
   }
 
   /** Lets the host's disk respond without virtual time and without random numbers. */
   makeDiskInstant(name: string): void {
-    this.#host(name).disk.isInstant = true;
+    this.#ensureHost(name).disk.isInstant = true;
   }
 
   /**
@@ -107,11 +107,11 @@ export class Simulation {
     folder: string,
     selector: number,
   ): { readonly path: string; readonly position: number } | undefined {
-    return this.#host(name).disk.rot(folder, selector);
+    return this.#ensureHost(name).disk.rot(folder, selector);
   }
 
   processes(name: string): SimulatedProcesses {
-    return this.#host(name).processes;
+    return this.#ensureHost(name).processes;
   }
 
   /**
@@ -119,11 +119,11 @@ export class Simulation {
    * SimulatedDisk.crash() lets survive.
    */
   crash(name: string): void {
-    const host = this.#host(name);
+    const host = this.#ensureHost(name);
     host.incarnation += 1;
     host.up = false;
     host.paused = false;
-    host.held = [];
+    host.deferredEvents = [];
     this.network.crash(name);
     host.disk.crash();
     host.processes.crash();
@@ -134,22 +134,22 @@ export class Simulation {
    * during the pause run after resume().
    */
   pause(name: string): void {
-    this.#host(name).paused = true;
+    this.#ensureHost(name).paused = true;
   }
 
   resume(name: string): void {
-    const host = this.#host(name);
+    const host = this.#ensureHost(name);
     host.paused = false;
-    for (const run of host.held.splice(0)) this.#queue.push(this.#nowMs, run);
+    for (const run of host.deferredEvents.splice(0)) this.#queue.push(this.#nowMs, run);
   }
 
   isUp(name: string): boolean {
-    return this.#host(name).up;
+    return this.#ensureHost(name).up;
   }
 
   /** Shifts the wall clock; the monotonic clock is not affected. */
   skewClock(name: string, offsetMs: number): void {
-    this.#host(name).wallOffsetMs = offsetMs;
+    this.#ensureHost(name).wallOffsetMs = offsetMs;
   }
 
   /** Schedules an event that belongs to no host, such as a fault or an operation of a client. */
@@ -175,14 +175,14 @@ export class Simulation {
       this.#queue.pop();
       if (event.run === undefined) continue;
       this.#nowMs = Math.max(this.#nowMs, event.atMs);
-      this.#events += 1;
+      this.#eventCount += 1;
       this.#hashNumber(Math.round(this.#nowMs * 1000));
       event.run();
       await drainMicrotasks();
     }
   }
 
-  #host(name: string): Host {
+  #ensureHost(name: string): Host {
     const existingHost = this.#hosts.get(name);
     if (existingHost !== undefined) return existingHost;
     const random = new SeededRandom(this.#seed, name);
@@ -195,7 +195,7 @@ export class Simulation {
       incarnation: 0,
       up: false,
       paused: false,
-      held: [],
+      deferredEvents: [],
       wallOffsetMs: 0,
     };
     this.#hosts.set(name, host);
@@ -206,7 +206,7 @@ export class Simulation {
     const event = this.#queue.push(this.#nowMs + Math.max(0, delayMs), () => {
       if (host.incarnation !== incarnation) return;
       if (host.paused)
-        host.held.push(() => event.run !== undefined && host.incarnation === incarnation && run());
+        host.deferredEvents.push(() => event.run !== undefined && host.incarnation === incarnation && run());
       else run();
     });
     return event;
@@ -214,7 +214,7 @@ export class Simulation {
 
   #kernelFor(hostName: string | undefined, random: Random): Kernel {
     const scheduleOn = (name: string, delayMs: number, run: () => void, data?: Uint8Array) => {
-      const host = this.#host(name);
+      const host = this.#ensureHost(name);
       this.#scheduleOn(host, host.incarnation, delayMs, () => {
         if (data !== undefined) this.#hashBytes(name, data);
         run();
@@ -228,7 +228,7 @@ export class Simulation {
         return now();
       },
       random,
-      isUp: (name) => this.#host(name).up,
+      isUp: (name) => this.#ensureHost(name).up,
       schedule: (delayMs, run) => void this.#queue.push(this.#nowMs + delayMs, run),
       scheduleOn,
       delay: (delayMs) => (hostName === undefined ? Promise.resolve() : delayOn(hostName, delayMs)),

@@ -54,7 +54,7 @@ export class Admission {
       // default and check the added fields.
       if (await admit(attributes)) await admit({ ...attributes, again: true });
     } catch (error) {
-      span?.end(errorOfSpan(attributes, error));
+      span?.end(redactSpanError(attributes, error));
       throw error;
     }
     span?.end();
@@ -66,7 +66,7 @@ export class Admission {
     try {
       await this.#runPhase('validate', attributes, (plugin) => plugin.validate?.(attributes));
     } catch (error) {
-      span?.end(errorOfSpan(attributes, error));
+      span?.end(redactSpanError(attributes, error));
       throw error;
     }
     span?.end();
@@ -171,6 +171,6 @@ class KeyedMutex {
  * Hides the error for Secrets: the history service stores spans, and a webhook's or policy's message may
  * quote secret values.
  */
-function errorOfSpan({ kind }: Attributes, error: unknown): unknown {
+function redactSpanError({ kind }: Attributes, error: unknown): unknown {
   return kind === secretKind ? 'the Secret was not admitted' : error;
 }

@@ -2,7 +2,7 @@ import {
   type ApiError,
   type CertificateSigningRequest,
   deepEqual,
-  firstReference,
+  firstReferencedResource,
   type KindInfo,
   type KubeObject,
   type Node,
@@ -153,7 +153,7 @@ function restrictMirrorPod(nodeName: string, graph: NodeGraph, pod: Pod, refuse:
   const uid = graph.getNode(nodeName)?.metadata.uid;
   if (uid === undefined) throw statusErrors.notFound(nodeKind, nodeName);
   if (owner.uid !== uid) throw refuse(`node ${nodeName} UID mismatch: expected ${owner.uid} got ${uid}`);
-  const referenced = firstReference(pod);
+  const referenced = firstReferencedResource(pod);
   if (referenced !== undefined)
     throw refuse(`node "${nodeName}" can not create pods that reference ${referenced}`);
 }
@@ -197,9 +197,9 @@ function restrictOwnNode(nodeName: string, write: NodeWrite, refuse: Refuse): vo
   if (write.operation === 'CREATE') {
     if (newNode.spec?.configSource !== undefined)
       throw refuse(`node "${nodeName}" is not allowed to create pods with a non-nil configSource`);
-    const forbidden = forbiddenLabels(labels, undefined);
-    if (forbidden.length > 0)
-      throw refuse(`node "${nodeName}" is not allowed to set the following labels: ${forbidden.join(', ')}`);
+    const forbiddenKeys = forbiddenLabels(labels, undefined);
+    if (forbiddenKeys.length > 0)
+      throw refuse(`node "${nodeName}" is not allowed to set the following labels: ${forbiddenKeys.join(', ')}`);
   }
   if (old === undefined) return;
   const source = newNode.spec?.configSource;
@@ -236,9 +236,9 @@ function restrictPvc(nodeName: string, write: NodeWrite, refuse: Refuse): void {
     const { managedFields: _managed, resourceVersion: _version, ...identity } = metadata;
     const {
       capacity: _capacity,
-      conditions: _d,
-      allocatedResources: _e,
-      allocatedResourceStatuses: _f,
+      conditions: _conditions,
+      allocatedResources: _allocated,
+      allocatedResourceStatuses: _statuses,
       ...protectedStatus
     } = status ?? {};
     return { ...rest, metadata: identity, status: protectedStatus };
@@ -276,8 +276,8 @@ export function assertTokenForOwnPod(
   const pod = graph.getPod(namespace, boundObject.name);
   if (pod === undefined) throw statusErrors.notFound(podKind, boundObject.name);
   const { uid } = pod.metadata;
-  const differs = `the UID in the bound object reference (${boundObject.uid}) does not match the UID in record`;
-  if (boundObject.uid !== uid) throw refuse(`${differs}. The object might have been deleted and then recreated`);
+  const uidMismatch = `the UID in the bound object reference (${boundObject.uid}) does not match the UID in record`;
+  if (boundObject.uid !== uid) throw refuse(`${uidMismatch}. The object might have been deleted and then recreated`);
   if (pod.spec?.nodeName !== nodeName)
     throw refuse('node requested token bound to a pod scheduled on a different node');
   if (audiences.length > 1) throw refuse('node may only request 0 or 1 audiences');

@@ -4,14 +4,14 @@ import type { AdmissionObserver, AdmissionPlugin, ReviewedAttributes } from './c
 type Operation = ReviewedAttributes['operation'];
 
 /** Records a duration in seconds, by outcome. */
-type Durations = Readonly<Record<'accepted' | 'rejected', (seconds: number) => void>>;
+type DurationRecorders = Readonly<Record<'accepted' | 'rejected', (seconds: number) => void>>;
 
 /** The plugins that run for one kind and operation, in their order. */
-export interface Phase extends Durations {
+export interface Phase extends DurationRecorders {
   readonly steps: readonly Step[];
 }
 
-interface Step extends Durations {
+interface Step extends DurationRecorders {
   readonly plugin: AdmissionPlugin;
   /** Copied from the plugin, because V8 reads fields faster from objects of one shape. */
   readonly seesRequests: boolean;

@@ -85,7 +85,7 @@ export class ApiServices {
   #unfollow: (() => void)[] = [];
   #synced = false;
   #mayPublish = false;
-  #documents: { readonly custom: CustomDocuments; readonly all: CustomDocuments } | undefined;
+  #documentCache: { readonly custom: CustomDocuments; readonly all: CustomDocuments } | undefined;
 
   constructor(dependencies: ApiServicesDependencies) {
     this.#dependencies = dependencies;
@@ -148,7 +148,7 @@ export class ApiServices {
   /**
    * Adds the groups of extension servers to those that this server serves, in the order of their priorities.
    */
-  discovered(served: readonly GroupVersion[]): readonly (GroupVersion | RemoteVersion)[] {
+  discoveryVersions(served: readonly GroupVersion[]): readonly (GroupVersion | RemoteVersion)[] {
     if (this.#extensions.size === 0) return served;
     const remote = [...this.#extensions.values()].map(({ apiService, resources }) => {
       const {
@@ -180,14 +180,14 @@ export class ApiServices {
   }
 
   /** Adds the OpenAPI documents of available extension servers. */
-  documents(custom: CustomDocuments): CustomDocuments {
+  mergeDocuments(custom: CustomDocuments): CustomDocuments {
     if (this.#extensions.size === 0) return custom;
-    if (this.#documents?.custom === custom) return this.#documents.all;
+    if (this.#documentCache?.custom === custom) return this.#documentCache.all;
     const documentEntries = [...this.#extensions.values()].flatMap(({ path, documents }) =>
       documents === undefined ? [] : [[path.slice(1), documents] as const],
     );
     const all = documentEntries.length === 0 ? custom : withExtensions(custom, new Map(documentEntries));
-    this.#documents = { custom, all };
+    this.#documentCache = { custom, all };
     return all;
   }
 
@@ -199,7 +199,7 @@ export class ApiServices {
       if (connectionKey(apiServicesByName.get(name)) !== connectionKey(apiService)) {
         server.close();
         this.#extensions.delete(name);
-        this.#documents = undefined;
+        this.#documentCache = undefined;
       }
     for (const [name, apiService] of apiServicesByName) {
       const existingExtension = this.#extensions.get(name);
@@ -283,12 +283,12 @@ export class ApiServices {
       .map(({ object }) => object as EndpointSlice)
       .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === serviceName);
     const backingService = this.#getCached<Service>(serviceKind, namespace, serviceName);
-    const fault =
+    const failure =
       checkService(extension.apiService, backingService, slices) ?? (await this.#checkDiscovery(extension));
     // The APIService was deleted or changed meanwhile.
     if (this.#extensions.get(name) !== extension) return {};
-    await this.#updateAvailability(extension.apiService, fault ?? passed);
-    if (fault?.reason === 'FailedDiscoveryCheck') throw apiError('ServiceUnavailable', fault.message);
+    await this.#updateAvailability(extension.apiService, failure ?? passed);
+    if (failure?.reason === 'FailedDiscoveryCheck') throw apiError('ServiceUnavailable', failure.message);
     return { requeueAfterMs: recheckMs };
   }
 
@@ -300,7 +300,7 @@ export class ApiServices {
       return { status: 'False', reason: 'FailedDiscoveryCheck', message };
     }
     if (await extension.readDocuments(this.#dependencies.context.world.clock.monotonicMs()))
-      this.#documents = undefined;
+      this.#documentCache = undefined;
     return undefined;
   }
 
@@ -356,7 +356,7 @@ export class ApiServices {
     if (obsolete().length === 0) return undefined;
     // Catches up before deleting: another apiserver may have registered a CRD that this one has not
     // seen yet.
-    await apiObjects.storage.fresh(crdKind);
+    await apiObjects.storage.consistentCache(crdKind);
     for (const { object } of obsolete()) {
       const ref = { kind: apiServiceKind, namespace: '', name: object.metadata.name };
       await apiObjects.delete(scope, ref, {}).catch((error: unknown) => {

@@ -16,7 +16,7 @@ const definitionPrefix = '#/definitions/';
  * Parses the OpenAPI documents of an extension server. The v2 document is reduced to the paths under
  * `apiPath`, which is `/apis/GROUP/VERSION`.
  */
-export function extensionDocuments(apiPath: string, v2: unknown, v3: unknown): ExtensionDocuments {
+export function parseExtensionDocuments(apiPath: string, v2: unknown, v3: unknown): ExtensionDocuments {
   const isV3 = isObject(v3) && isObject(v3.paths);
   return { v3: isV3 ? makeDocument(v3) : undefined, v2: swaggerPartOf(apiPath, v2) };
 }

@@ -150,11 +150,11 @@ export class ExtensionServer {
       });
       secure.once('secureConnect', () => {
         timer.cancel();
-        const fault = insecureSkipTlsVerify
+        const certificateError = insecureSkipTlsVerify
           ? undefined
           : certificateErrorText(secure, { name: serverName, caPem });
-        if (fault === undefined) resolve(secure);
-        else fail(new Error(fault));
+        if (certificateError === undefined) resolve(secure);
+        else fail(new Error(certificateError));
       });
     });
   }

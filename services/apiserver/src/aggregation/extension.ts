@@ -1,8 +1,8 @@
 import type { APIService } from '@kubelab/api';
 import { messageOf } from '@kubelab/world/helpers';
-import { gather } from '../request/gather.js';
+import { collectBody } from '../request/gather.js';
 import { defaultPort } from './availability.js';
-import { type ExtensionDocuments, extensionDocuments } from './extension-documents.js';
+import { type ExtensionDocuments, parseExtensionDocuments } from './extension-documents.js';
 import type { ExtensionResponse, ExtensionServer } from './extension-server.adapter.js';
 import { identityHeaders } from './front-proxy.js';
 import { resourcesOf } from './reported-resources.js';
@@ -30,7 +30,7 @@ export class Extension {
   /** In the form of aggregated discovery. Undefined until the server has responded. */
   resources: readonly object[] | undefined;
   documents: ExtensionDocuments | undefined;
-  #documentsAtMs: number | undefined;
+  #documentsReadAtMs: number | undefined;
   #resourcesText = '';
   #documentsText = '';
 
@@ -54,10 +54,10 @@ export class Extension {
     const url = `https://${name}.${namespace}.svc:${port}${this.path}`;
     for (let attempt = 1; ; attempt += 1)
       try {
-        const { code, text } = await this.#get(this.path);
+        const { code, text } = await this.#httpGet(this.path);
         if (code < 200 || code > 299) throw new Error(`bad status from ${url}: ${code}`);
         const { group = '', version = '' } = this.apiService.spec ?? {};
-        if (text !== this.#resourcesText) this.#documentsAtMs = undefined;
+        if (text !== this.#resourcesText) this.#documentsReadAtMs = undefined;
         this.#resourcesText = text;
         this.resources = resourcesOf(tryParseJson(text), { group, version });
         return;
@@ -72,22 +72,22 @@ export class Extension {
    * documents still counts as available.
    */
   async readDocuments(nowMs: number): Promise<boolean> {
-    if (this.#documentsAtMs !== undefined && nowMs - this.#documentsAtMs < documentCacheMs) return false;
+    if (this.#documentsReadAtMs !== undefined && nowMs - this.#documentsReadAtMs < documentCacheMs) return false;
     try {
-      const v2 = await this.#get('/openapi/v2');
-      const v3 = await this.#get(`/openapi/v3${this.path}`);
-      this.#documentsAtMs = nowMs;
+      const v2 = await this.#httpGet('/openapi/v2');
+      const v3 = await this.#httpGet(`/openapi/v3${this.path}`);
+      this.#documentsReadAtMs = nowMs;
       const text = v2.text + v3.text;
       if (text === this.#documentsText) return false;
       this.#documentsText = text;
-      this.documents = extensionDocuments(this.path, tryParseJson(v2.text), tryParseJson(v3.text));
+      this.documents = parseExtensionDocuments(this.path, tryParseJson(v2.text), tryParseJson(v3.text));
       return true;
     } catch {
       return false; // The next check reads the documents again.
     }
   }
 
-  async #get(path: string): Promise<{ readonly code: number; readonly text: string }> {
+  async #httpGet(path: string): Promise<{ readonly code: number; readonly text: string }> {
     const headers = { accept: 'application/json', ...identityHeaders(aggregatorUser) };
     const signal = this.server.timeout(responseTimeoutMs);
     const body = new Uint8Array(0);
@@ -97,7 +97,7 @@ export class Extension {
 }
 
 async function readText({ body }: ExtensionResponse): Promise<string> {
-  const bytes = await gather(body, documentBytesMax);
+  const bytes = await collectBody(body, documentBytesMax);
   if (bytes.byteLength > documentBytesMax)
     throw new Error(`a document of more than ${documentBytesMax} bytes`);
   return Buffer.from(bytes).toString();

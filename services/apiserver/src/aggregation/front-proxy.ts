@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { FlagError } from '@kubelab/component';
 import { loadTls } from '@kubelab/pki/files';
-import { headerValue, survivesHeader, type TlsMaterial, type World } from '@kubelab/world';
+import { encodeHeaderValue, survivesHeader, type TlsMaterial, type World } from '@kubelab/world';
 import type { UserInfo } from '../request/scope.js';
 
 /** Values of kube-apiserver's flags. Empty if not set. */
@@ -47,13 +47,13 @@ export function hasHeaderSafeNames({ name, uid = '', groups, extra = {} }: UserI
  */
 export function identityHeaders({ name, uid, groups, extra = {} }: UserInfo): Record<string, string[]> {
   return {
-    [usernameHeader]: [headerValue(name)],
-    ...(uid === undefined ? {} : { [uidHeader]: [headerValue(uid)] }),
-    ...(groups.length === 0 ? {} : { [groupHeader]: groups.map(headerValue) }),
+    [usernameHeader]: [encodeHeaderValue(name)],
+    ...(uid === undefined ? {} : { [uidHeader]: [encodeHeaderValue(uid)] }),
+    ...(groups.length === 0 ? {} : { [groupHeader]: groups.map(encodeHeaderValue) }),
     ...Object.fromEntries(
       Object.entries(extra).map(([key, values]) => [
         `${extraPrefix}${escapeHeaderName(key)}`,
-        values.map(headerValue),
+        values.map(encodeHeaderValue),
       ]),
     ),
   };
@@ -75,15 +75,15 @@ type ConfigMapData = Readonly<Record<string, string>>;
  * their certificates expire.
  */
 export function mergeAuthenticationData(
-  existing: ConfigMapData,
+  existingData: ConfigMapData,
   local: { readonly clientCaPem: string; readonly frontProxy: TlsMaterial },
   nowMs: number,
 ): ConfigMapData {
   const { frontProxy, clientCaPem } = local;
   const mergeList = (key: string, value: string) =>
-    JSON.stringify([...new Set([...parseJsonList(existing[key]), value])]);
+    JSON.stringify([...new Set([...parseJsonList(existingData[key]), value])]);
   const mergeCertificates = (key: string, pem: string) => {
-    const all = [...pemCertificates(existing[key] ?? ''), ...pemCertificates(pem)];
+    const all = [...pemCertificates(existingData[key] ?? ''), ...pemCertificates(pem)];
     return [...new Set(all)].filter((certificate) => isValidAt(certificate, nowMs)).join('');
   };
   return {

@@ -1,7 +1,7 @@
 import { textReply } from '../endpoints/negotiate.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
-import { discard, gather } from '../request/gather.js';
-import { hopByHop, isIdentityHeader } from '../request/headers.js';
+import { discardBody, collectBody } from '../request/gather.js';
+import { hopByHopHeaders, isIdentityHeader } from '../request/headers.js';
 import { searchOf } from '../request/request-info.js';
 import type { ExtensionResponse, ExtensionServer } from './extension-server.adapter.js';
 import { hasHeaderSafeNames, identityHeaders } from './front-proxy.js';
@@ -11,7 +11,7 @@ const bufferedBytesMax = 128 * 1024;
 
 /** Hop-by-hop headers and credentials, which are not forwarded. */
 const withheldHeaders = new Set([
-  ...hopByHop,
+  ...hopByHopHeaders,
   // The response is compressed for the client by this server.
   'accept-encoding',
   'authorization',
@@ -43,13 +43,13 @@ export async function relay(server: ExtensionServer, call: ApiCall, long: boolea
     return textReply(400, 'the path contains an encoded slash, an empty part, a dot as a part, or a query\n');
   if (!hasHeaderSafeNames(call.user))
     return textReply(403, 'a name or group of the user has control characters, or spaces at its ends\n');
-  const forwarded = Object.entries(call.headers).filter(([name]) => isForwarded(name));
+  const forwardedHeaders = Object.entries(call.headers).filter(([name]) => isForwarded(name));
   let response: ExtensionResponse;
   try {
     response = await server.send({
       method: call.method,
       path: `${call.path}${call.search ?? searchOf(call.query)}`,
-      headers: { ...Object.fromEntries(forwarded), ...identityHeaders(call.user) },
+      headers: { ...Object.fromEntries(forwardedHeaders), ...identityHeaders(call.user) },
       body: call.bodyStream ?? call.body,
       signal: call.signal,
       upgrade: call.upgrade === undefined ? undefined : call.headers.upgrade,
@@ -62,7 +62,7 @@ export async function relay(server: ExtensionServer, call: ApiCall, long: boolea
   // A client would follow a redirect with its credentials (CVE-2022-3172), so kube-aggregator also rejects
   // redirects.
   if (code >= 300 && code <= 399 && response.headers.location !== undefined) {
-    void discard(body);
+    void discardBody(body);
     return textReply(502, 'the backend attempted to redirect this request, which is not permitted\n');
   }
   const headers = Object.fromEntries(
@@ -71,6 +71,6 @@ export async function relay(server: ExtensionServer, call: ApiCall, long: boolea
   if (long) return { code, headers, body };
   const length = Number(response.headers['content-length'] ?? Number.POSITIVE_INFINITY);
   if (length <= bufferedBytesMax || call.method === 'HEAD')
-    return { code, headers, body: await gather(body) };
+    return { code, headers, body: await collectBody(body) };
   return { code, headers, body, finite: true };
 }

@@ -3,7 +3,7 @@ import type { Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { Attributes } from '../auth/attributes.js';
 import { attributesOf } from '../auth/authorize-request.js';
-import { held, releaseOnClose } from '../endpoints/held-streams.js';
+import { holdWhileReading, releaseOnClose } from '../endpoints/held-streams.js';
 import type { ApiCall, ApiReply, CallHead } from '../request/contract.js';
 import { type RequestInfo, requestInfo, searchOf } from '../request/request-info.js';
 import type { Annotate, UserInfo } from '../request/scope.js';
@@ -25,16 +25,16 @@ export class Auditor {
   readonly #clock: World['clock'];
   readonly #config: AuditConfig;
   readonly #log: Telemetry['log'];
-  readonly #events;
-  readonly #errors;
+  readonly #eventCounter;
+  readonly #errorCounter;
   #isFailing = false;
 
   constructor({ clock }: World, { log, metrics }: Telemetry, config: AuditConfig) {
     this.#clock = clock;
     this.#config = config;
     this.#log = log;
-    this.#events = metrics.counter('apiserver_audit_event_total', 'Events for the audit log.');
-    this.#errors = metrics.counter('apiserver_audit_error_total', 'Events that were lost.', ['plugin']);
+    this.#eventCounter = metrics.counter('apiserver_audit_event_total', 'Events for the audit log.');
+    this.#errorCounter = metrics.counter('apiserver_audit_error_total', 'Events that were lost.', ['plugin']);
   }
 
   /** Returns undefined if the policy does not select the request. */
@@ -58,12 +58,12 @@ export class Auditor {
 
   /** Never rejects: as in Kubernetes, a request succeeds even if its event is lost. */
   async write(event: JsonObject): Promise<void> {
-    this.#events.add({});
+    this.#eventCounter.add({});
     try {
       await this.#config.sink.write(`${jsonText(event)}\n`);
       this.#isFailing = false;
     } catch (error) {
-      this.#errors.add({ plugin: 'log' });
+      this.#errorCounter.add({ plugin: 'log' });
       if (!this.#isFailing) this.#log.error({ error }, 'the audit log loses events');
       this.#isFailing = true;
     }
@@ -114,7 +114,7 @@ export class RequestAudit {
     if (long && !(body instanceof Uint8Array) && !call.signal.aborted) {
       // Also complete on abort, because a client that disconnects may never read the body.
       call.signal.addEventListener('abort', recordCompletion, { once: true });
-      return { ...reply, body: held(body, () => recordCompletion) };
+      return { ...reply, body: holdWhileReading(body, () => recordCompletion) };
     }
     await this.write('ResponseComplete', outcome);
     return reply;

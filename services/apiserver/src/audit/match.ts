@@ -29,6 +29,6 @@ function matchesResource(
 ): boolean {
   if ((group !== '*' && group !== request.group) || !isEmptyOrIncludes(resourceNames, request.name)) return false;
   const { resource, subresource } = request;
-  const exact = subresource === '' ? [resource] : [`${resource}/${subresource}`, `*/${subresource}`];
-  return ['*', `${resource}/*`, ...exact].some((name) => isEmptyOrIncludes(resources, name));
+  const specificPatterns = subresource === '' ? [resource] : [`${resource}/${subresource}`, `*/${subresource}`];
+  return ['*', `${resource}/*`, ...specificPatterns].some((name) => isEmptyOrIncludes(resources, name));
 }

@@ -49,7 +49,7 @@ export async function authenticate(
   const token = bearerToken(credentials);
   if (token !== undefined) {
     const verdict = await tokens.authenticate(token);
-    return verdict.holds ? verdict.user : undefined;
+    return verdict.isValid ? verdict.user : undefined;
   }
   return certificate === 'invalid' ? undefined : anonymousUser;
 }

@@ -25,9 +25,9 @@ export function authorizeRequest(
   annotateDecision(annotate, decision);
   if (decision.allowed) return;
   const { verb, group, resource, subresource, namespace, name } = attributes;
-  const full = subresource === '' ? resource : `${resource}/${subresource}`;
+  const resourcePath = subresource === '' ? resource : `${resource}/${subresource}`;
   const where = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`;
-  const why = `User "${user.name}" cannot ${verb} resource "${full}" in API group "${group}" ${where}`;
+  const why = `User "${user.name}" cannot ${verb} resource "${resourcePath}" in API group "${group}" ${where}`;
   throw statusErrors.forbidden(
     { group, resource },
     name,

@@ -86,7 +86,7 @@ export class Authorizer {
    * many roles are being created, as by a Helm chart, the aggregation controller may not know all of them
    * yet.
    */
-  gathers(role: ClusterRole): boolean {
+  hasOnlyAggregatedRules(role: ClusterRole): boolean {
     const aggregated = this.#rbac.aggregatedRulesOf(role);
     if (aggregated === undefined) return false;
     return (role.rules ?? []).every((rule) => aggregated.some((known) => deepEqual(known, rule)));

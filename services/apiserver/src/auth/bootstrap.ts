@@ -256,9 +256,9 @@ function userFacingRoles(): ClusterRole[] {
       ...buildClusterRole(name, [], name === 'view' || name === 'edit' ? labels[name] : {}),
       aggregationRule: { clusterRoleSelectors: [{ matchLabels: aggregateTo(name) }] },
     };
-    const filled = { ...role, rules: [...(aggregatedRules(role, roles) ?? [])] };
-    roles.push(filled);
-    return filled;
+    const roleWithRules = { ...role, rules: [...(aggregatedRules(role, roles) ?? [])] };
+    roles.push(roleWithRules);
+    return roleWithRules;
   });
   return [view, edit, admin].filter((role) => role !== undefined);
 }
@@ -272,14 +272,14 @@ const controllerPrefix = 'system:controller:';
 
 export function bootstrapRoles(cluster: Versioned): ClusterRole[] {
   const roles = new Map(commonRoles.map((role) => [role.metadata.name, role]));
-  const extend = (name: string, ruleLines: readonly string[]) => {
+  const extendRole = (name: string, ruleLines: readonly string[]) => {
     const role = roles.get(name) ?? buildClusterRole(name, []);
     roles.set(name, { ...role, rules: uniqueRules([...(role.rules ?? []), ...ruleLines.map(parseRule)]) });
   };
   for (const [feature, table] of featureRoles)
     for (const [name, ruleLines] of hasFeature(cluster, feature) ? Object.entries(table) : []) {
-      extend(name, ruleLines);
-      if (name.startsWith(controllerPrefix)) extend('kubelab:controllers', ruleLines);
+      extendRole(name, ruleLines);
+      if (name.startsWith(controllerPrefix)) extendRole('kubelab:controllers', ruleLines);
     }
   return [...roles.values()];
 }

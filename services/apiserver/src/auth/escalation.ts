@@ -13,7 +13,7 @@ import { type Authorizer, masters } from './authorize.js';
 import { grantsPermissions } from './rbac.js';
 
 const rbacGroup = 'rbac.authorization.k8s.io';
-const everything: readonly PolicyRule[] = [
+const allPermissions: readonly PolicyRule[] = [
   { apiGroups: ['*'], resources: ['*'], verbs: ['*'] },
   { nonResourceURLs: ['*'], verbs: ['*'] },
 ];
@@ -46,16 +46,16 @@ function checkRole(
   const { name, namespace = '' } = role.metadata;
   // Copying the rules that an aggregationRule selects grants nothing new, because they were checked when the
   // selected roles were written.
-  const isFilledIn = deepEqual(role.aggregationRule, old?.aggregationRule) && authorizer.gathers(role);
+  const isFilledIn = deepEqual(role.aggregationRule, old?.aggregationRule) && authorizer.hasOnlyAggregatedRules(role);
   if (isFilledIn) return;
   const attributes = { verb: 'escalate', group: rbacGroup, resource: kind.resource, subresource: '' };
   if (authorizer.allows(user, { ...attributes, namespace, name })) return;
-  const held = authorizer.rulesFor(user, namespace);
+  const heldRules = authorizer.rulesFor(user, namespace);
   // Roles that get matching labels later will extend this role, so only users
   // with all permissions may write it.
-  if (role.aggregationRule !== undefined && uncovered(held, everything).length > 0)
+  if (role.aggregationRule !== undefined && uncovered(heldRules, allPermissions).length > 0)
     throw statusErrors.forbidden(kind, name, 'must have cluster-admin privileges to use the aggregationRule');
-  assertHeld(held, role.rules ?? [], { user, kind, name });
+  assertHeld(heldRules, role.rules ?? [], { user, kind, name });
 }
 
 function checkBinding(
@@ -82,11 +82,11 @@ function checkBinding(
 }
 
 function assertHeld(
-  held: readonly PolicyRule[],
+  heldRules: readonly PolicyRule[],
   requestedRules: readonly PolicyRule[],
   { user, kind, name }: { readonly user: UserInfo; readonly kind: KindInfo; readonly name: string },
 ): void {
-  const missingRules = uncovered(held, requestedRules);
+  const missingRules = uncovered(heldRules, requestedRules);
   if (missingRules.length === 0) return;
   const who = `user ${JSON.stringify(user.name)} (groups=${quoted(user.groups)})`;
   const lines = [...new Set(compactRules(missingRules).map(ruleText))].sort();
@@ -103,8 +103,8 @@ function grantingFields({ rules, aggregationRule, roleRef, subjects }: KubeObjec
 }
 
 /** Splits the wanted rules into single permissions, and returns those that no held rule contains. */
-export function uncovered(held: readonly PolicyRule[], requestedRules: readonly PolicyRule[]): PolicyRule[] {
-  return requestedRules.flatMap(splitRule).filter((needed) => !held.some((rule) => covers(rule, needed)));
+export function uncovered(heldRules: readonly PolicyRule[], requestedRules: readonly PolicyRule[]): PolicyRule[] {
+  return requestedRules.flatMap(splitRule).filter((needed) => !heldRules.some((rule) => covers(rule, needed)));
 }
 
 /** Splits a rule into rules with one verb, group, resource and name (or path) each. */
@@ -126,24 +126,24 @@ function splitRule(rule: PolicyRule): PolicyRule[] {
   return [...urlRules, ...resources];
 }
 
-function covers(held: PolicyRule, needed: PolicyRule): boolean {
+function covers(heldRule: PolicyRule, needed: PolicyRule): boolean {
   const within = (list: readonly string[] | undefined, requestedValues: readonly string[] | undefined) =>
     (requestedValues ?? []).every((value) => list?.includes('*') === true || list?.includes(value) === true);
-  if (!within(held.verbs, needed.verbs)) return false;
+  if (!within(heldRule.verbs, needed.verbs)) return false;
   const [url] = needed.nonResourceURLs ?? [];
   if (url !== undefined) {
-    return (held.nonResourceURLs ?? []).some((pattern) =>
+    return (heldRule.nonResourceURLs ?? []).some((pattern) =>
       pattern.endsWith('*') ? url.startsWith(pattern.slice(0, -1)) : pattern === url,
     );
   }
-  const resourceNames = held.resourceNames ?? [];
+  const resourceNames = heldRule.resourceNames ?? [];
   const namesFit = resourceNames.length === 0 || needed.resourceNames?.every((name) => resourceNames.includes(name)) === true;
   const [resource = ''] = needed.resources ?? [];
   const subresource = resource.split('/')[1];
   const resourceFits =
-    within(held.resources, needed.resources) ||
-    (subresource !== undefined && held.resources?.includes(`*/${subresource}`) === true);
-  return namesFit && resourceFits && within(held.apiGroups, needed.apiGroups);
+    within(heldRule.resources, needed.resources) ||
+    (subresource !== undefined && heldRule.resources?.includes(`*/${subresource}`) === true);
+  return namesFit && resourceFits && within(heldRule.apiGroups, needed.apiGroups);
 }
 
 /** Joins rules that differ only in their verb. */

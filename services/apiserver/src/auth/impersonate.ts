@@ -29,7 +29,7 @@ export function applyImpersonation(
   const [name = ''] = valuesOf(call, 'impersonate-user');
   const groups = valuesOf(call, 'impersonate-group');
   const [uid = ''] = valuesOf(call, 'impersonate-uid');
-  const extra = extraOf(call);
+  const extra = parseExtraHeaders(call);
   if (name === '') {
     if (groups.length > 0 || uid !== '' || Object.keys(extra).length > 0)
       throw statusErrors.badRequest('impersonation of groups, uid or extra without impersonating a user');
@@ -40,7 +40,7 @@ export function applyImpersonation(
   const subject: IdentityPart = serviceAccountMatch
     ? { resource: 'serviceaccounts', namespace, name: accountName }
     : { resource: 'users', name };
-  const details: IdentityPart[] = [
+  const otherParts: IdentityPart[] = [
     ...groups.map((group) => ({ resource: 'groups', name: group })),
     ...(uid === '' ? [] : [{ group: authenticationApiGroup, resource: 'uids', name: uid }]),
     ...Object.entries(extra).flatMap(([subresource, values]) =>
@@ -50,10 +50,10 @@ export function applyImpersonation(
   const isConstrained =
     hasFeature(cluster, 'ConstrainedImpersonation') &&
     !groups.includes(masters) &&
-    modesFor(user, subject, details).some((mode) =>
+    modesFor(user, subject, otherParts).some((mode) =>
       isGranted(authorizer, user, mode, attributesOf(call.query, info)),
     );
-  if (!isConstrained) for (const part of [subject, ...details]) assertMayImpersonate(authorizer, user, part);
+  if (!isConstrained) for (const part of [subject, ...otherParts]) assertMayImpersonate(authorizer, user, part);
   const implied = [...groups];
   if (serviceAccountMatch && groups.length === 0)
     implied.push('system:serviceaccounts', `system:serviceaccounts:${namespace}`);
@@ -78,11 +78,11 @@ interface IdentityPart {
 /** A mode of constrained impersonation (KEP-5284), with the parts of the identity that it must allow. */
 type Mode = readonly [name: string, parts: readonly IdentityPart[]];
 
-function modesFor(user: UserInfo, subject: IdentityPart, details: readonly IdentityPart[]): Mode[] {
+function modesFor(user: UserInfo, subject: IdentityPart, otherParts: readonly IdentityPart[]): Mode[] {
   const isNode = subject.name.startsWith(nodePrefix);
-  if (subject.resource === 'users' && !isNode) return [['user-info', [subject, ...details]]];
+  if (subject.resource === 'users' && !isNode) return [['user-info', [subject, ...otherParts]]];
   // Nodes and service accounts have fixed groups.
-  if (details.length > 0) return [];
+  if (otherParts.length > 0) return [];
   if (!isNode) return [['serviceaccount', [subject]]];
   const name = subject.name.slice(nodePrefix.length);
   const modes: Mode[] = [['arbitrary-node', [{ resource: 'nodes', name }]]];
@@ -111,9 +111,9 @@ function assertMayImpersonate(authorizer: Authorizer, user: UserInfo, part: Iden
   const attributes = { verb: 'impersonate', group, resource, subresource, namespace, name };
   const { allowed, reason } = authorizer.authorize(user, attributes);
   if (allowed) return;
-  const full = subresource === '' ? resource : `${resource}/${subresource}`;
+  const resourcePath = subresource === '' ? resource : `${resource}/${subresource}`;
   const where = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`;
-  const why = `User "${user.name}" cannot impersonate resource "${full}" in API group "${group}" ${where}`;
+  const why = `User "${user.name}" cannot impersonate resource "${resourcePath}" in API group "${group}" ${where}`;
   throw statusErrors.forbidden({ group, resource }, name, `${why}${reason === '' ? '' : `: ${reason}`}`);
 }
 
@@ -132,14 +132,14 @@ function valuesOf({ headers, repeated }: ApiCall, name: string): readonly string
 }
 
 /** Keys are percent-encoded, because header names are not case-sensitive and allow few characters. */
-function extraOf(call: ApiCall): Record<string, string[]> {
+function parseExtraHeaders(call: ApiCall): Record<string, string[]> {
   const headerNames = Object.keys(call.headers).filter((name) => name.startsWith(extraPrefix));
   return Object.fromEntries(
-    headerNames.map((name) => [decoded(name.slice(extraPrefix.length)), [...valuesOf(call, name)]]),
+    headerNames.map((name) => [decodeExtraKey(name.slice(extraPrefix.length)), [...valuesOf(call, name)]]),
   );
 }
 
-function decoded(key: string): string {
+function decodeExtraKey(key: string): string {
   try {
     return decodeURIComponent(key);
   } catch {

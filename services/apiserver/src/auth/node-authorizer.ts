@@ -52,16 +52,16 @@ export class NodeAuthorizer {
       case '/persistentvolumeclaims':
         return attributes.subresource === 'status'
           ? this.#updateStatus(nodeName, 'persistentvolumeclaims', attributes)
-          : this.#get(nodeName, 'persistentvolumeclaims', attributes);
+          : this.#authorizeGet(nodeName, 'persistentvolumeclaims', attributes);
       case '/persistentvolumes':
-        return this.#get(nodeName, 'persistentvolumes', { ...attributes, namespace: '' });
+        return this.#authorizeGet(nodeName, 'persistentvolumes', { ...attributes, namespace: '' });
       case 'resource.k8s.io/resourceclaims':
-        return this.#get(nodeName, 'resourceclaims', attributes);
+        return this.#authorizeGet(nodeName, 'resourceclaims', attributes);
       case 'storage.k8s.io/volumeattachments':
-        return this.#get(nodeName, 'volumeattachments', attributes);
+        return this.#authorizeGet(nodeName, 'volumeattachments', attributes);
       case '/serviceaccounts':
         return attributes.verb === 'get'
-          ? this.#get(nodeName, 'serviceaccounts', attributes)
+          ? this.#authorizeGet(nodeName, 'serviceaccounts', attributes)
           : this.#authorizeTokenRequest(nodeName, attributes);
       case 'coordination.k8s.io/leases':
         return authorizeLease(nodeName, attributes);
@@ -86,7 +86,7 @@ export class NodeAuthorizer {
     return this.#authorizeRelated(nodeName, vertex, attributes);
   }
 
-  #get(nodeName: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
+  #authorizeGet(nodeName: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
     if (attributes.verb !== 'get') return abstain('can only get individual resources of this type');
     if (attributes.subresource !== '') return abstain('cannot get subresource');
     return this.#authorizeRelated(nodeName, vertex, attributes);
@@ -118,7 +118,7 @@ export class NodeAuthorizer {
     const { verb, subresource, name, fieldSelector = [] } = attributes;
     if (subresource !== '') return noOpinion;
     if (verb === 'create') return allowDecision;
-    if (verb === 'get') return this.#get(nodeName, vertex, attributes);
+    if (verb === 'get') return this.#authorizeGet(nodeName, vertex, attributes);
     if (verb !== 'list' && verb !== 'watch') return noOpinion;
     if (
       fieldSelector.some(

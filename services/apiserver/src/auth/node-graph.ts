@@ -86,9 +86,9 @@ export class NodeGraph {
       if (tokens.some((token) => (token.audience ?? '') === audience)) return true;
       const pvcName = ephemeral === undefined ? persistentVolumeClaim?.claimName : `${metadata.name}-${name}`;
       const volume = pvcName === undefined ? undefined : this.#volumeOf(metadata.namespace ?? '', pvcName);
-      const driver = csi?.driver ?? volume?.spec?.csi?.driver;
+      const driverName = csi?.driver ?? volume?.spec?.csi?.driver;
       const csiDriver =
-        driver === undefined ? undefined : this.#lookUp('storage.k8s.io', 'CSIDriver', '', driver);
+        driverName === undefined ? undefined : this.#lookUp('storage.k8s.io', 'CSIDriver', '', driverName);
       const tokenRequests = (csiDriver as CSIDriver | undefined)?.spec.tokenRequests ?? [];
       if (tokenRequests.some((request) => request.audience === audience)) return true;
     }

@@ -44,7 +44,7 @@ export class Rbac {
     for (const boundSubject of this.#bindingsFor(user, namespace)) {
       const rules = this.#rulesOf(boundSubject.binding, errors);
       if (!rules.some((rule) => ruleAllows(rule, attributes))) continue;
-      return { allowed: true, reason: `RBAC: allowed by ${describe(boundSubject)}` };
+      return { allowed: true, reason: `RBAC: allowed by ${describeBinding(boundSubject)}` };
     }
     if (errors.length === 0) return { allowed: false, reason: '' };
     const errorText = errors.length === 1 ? (errors[0] ?? '') : `[${errors.join(', ')}]`;
@@ -146,7 +146,7 @@ function subjectKey(subject: Subject, namespace: string): string | undefined {
     : `User/system:serviceaccount:${subjectNamespace}:${subject.name}`;
 }
 
-function describe({ binding, subject }: BoundSubject): string {
+function describeBinding({ binding, subject }: BoundSubject): string {
   const { name, namespace } = binding.metadata;
   const { kind, name: role } = binding.roleRef;
   const which =
@@ -160,21 +160,21 @@ function describe({ binding, subject }: BoundSubject): string {
 }
 
 export function ruleAllows(rule: PolicyRule, attributes: Attributes): boolean {
-  if (!has(rule.verbs, attributes.verb)) return false;
+  if (!includesOrWildcard(rule.verbs, attributes.verb)) return false;
   if ('path' in attributes)
     return (rule.nonResourceURLs ?? []).some((url) =>
       url.endsWith('*') ? attributes.path.startsWith(url.slice(0, -1)) : url === attributes.path,
     );
   const { group, resource, subresource, name } = attributes;
-  const full = subresource === '' ? resource : `${resource}/${subresource}`;
+  const resourcePath = subresource === '' ? resource : `${resource}/${subresource}`;
   const resourceFits =
-    has(rule.resources, full) ||
+    includesOrWildcard(rule.resources, resourcePath) ||
     (subresource !== '' && rule.resources?.includes(`*/${subresource}`) === true);
   const nameFits = (rule.resourceNames ?? []).length === 0 || rule.resourceNames?.includes(name) === true;
-  return has(rule.apiGroups, group) && resourceFits && nameFits;
+  return includesOrWildcard(rule.apiGroups, group) && resourceFits && nameFits;
 }
 
-function has(list: readonly string[] | undefined, value: string): boolean {
+function includesOrWildcard(list: readonly string[] | undefined, value: string): boolean {
   return list?.includes('*') === true || list?.includes(value) === true;
 }
 

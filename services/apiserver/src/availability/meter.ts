@@ -25,7 +25,7 @@ const key = new TextEncoder().encode('/kubelab/probe');
  * The probe key never exists, so the comparison always fails. The transaction goes through Raft, but creates
  * no revision and no watch event.
  */
-const emptyWrite: TxnRequest = {
+const noopWrite: TxnRequest = {
   compare: [{ key, target: 'version', result: 'greater', number: 0 }],
   success: [{ type: 'put', key, value: new Uint8Array(0) }],
   failure: [],
@@ -135,12 +135,12 @@ export class AvailabilityMeter {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#recordStalls(nowMs);
     const sinceMs = this.#writeStall.sinceMs ?? this.#readStall.sinceMs;
-    const dueMs = sinceMs === undefined ? this.#readStall.succeededMs + quietMs : sinceMs + probeEveryMs;
-    const isDue = this.#writeStall.isSuspected || dueMs <= nowMs + 1;
+    const dueAtMs = sinceMs === undefined ? this.#readStall.succeededMs + quietMs : sinceMs + probeEveryMs;
+    const isDue = this.#writeStall.isSuspected || dueAtMs <= nowMs + 1;
     if (isDue) void this.#probe();
     const pauseMs = nowMs - (sinceMs ?? nowMs) > longMs ? 2 * probeEveryMs : probeEveryMs;
     this.#nextCheckAtMs = Number.POSITIVE_INFINITY;
-    this.#scheduleCheck(isDue ? pauseMs : dueMs - nowMs, nowMs);
+    this.#scheduleCheck(isDue ? pauseMs : dueAtMs - nowMs, nowMs);
   }
 
   async #probe(): Promise<void> {
@@ -148,7 +148,7 @@ export class AvailabilityMeter {
       await this.#observe(this.#readStall, this.#store.range({ key }, probeOptions));
       if (!this.#writeStall.isSuspected || this.#isProbingWrite || this.#isClosed) return;
       this.#isProbingWrite = true;
-      await this.#observe(this.#writeStall, this.#store.txn(emptyWrite, probeOptions)).finally(() => {
+      await this.#observe(this.#writeStall, this.#store.txn(noopWrite, probeOptions)).finally(() => {
         this.#isProbingWrite = false;
       });
     } catch (error) {

@@ -3,7 +3,7 @@ import {
   type CustomResourceDefinition,
   crdKind,
   deepEqual,
-  equalityText,
+  canonicalKey,
   groupVersionOf,
   groupVersions,
   hasFeature,
@@ -41,7 +41,7 @@ const terminatingCondition = {
   message: 'CustomResource deletion is in progress',
 };
 
-interface Entry {
+interface ServedCrd {
   readonly definition: CustomResourceDefinition;
   /**
    * In the order of the definition. Versions that are not served are included, because cleaning up needs the
@@ -60,7 +60,7 @@ export class CustomResources {
   readonly #world: World;
   readonly #apiObjects: ApiObjects;
   readonly #log: Logger;
-  readonly #entries = new Map<string, Entry>();
+  readonly #servedCrds = new Map<string, ServedCrd>();
   #byResource = new Map<string, ServedVersion>();
   #groupVersions: readonly GroupVersion[];
   #documents: CustomDocuments | undefined;
@@ -72,7 +72,7 @@ export class CustomResources {
   #unfollow = () => {};
   readonly #reconciling = new Set<string>();
   /** CRDs that have not been reconciled since the last change. */
-  readonly #dirty = new Set<string>();
+  readonly #dirtyNames = new Set<string>();
 
   readonly #webhook: WebhookDependencies;
   readonly #timeRules: RuleTimer;
@@ -144,7 +144,7 @@ export class CustomResources {
   }
 
   /** Like groupVersions(), with the verbs that discovery shows. */
-  discovered(): readonly GroupVersion[] {
+  discoveryVersions(): readonly GroupVersion[] {
     const isTerminating = (kind: KindInfo) => kind.custom !== undefined && this.#isTerminating(kind);
     const withDiscoveryVerbs = (kind: KindInfo) => (isTerminating(kind) ? { ...kind, verbs: terminatingVerbs } : kind);
     return this.#groupVersions.map((served) =>
@@ -167,31 +167,31 @@ export class CustomResources {
   }
 
   #isTerminating({ resource, group }: KindInfo): boolean {
-    return this.#entries.get(`${resource}.${group}`)?.definition.metadata.deletionTimestamp !== undefined;
+    return this.#servedCrds.get(`${resource}.${group}`)?.definition.metadata.deletionTimestamp !== undefined;
   }
 
-  #definitions(): CustomResourceDefinition[] {
+  #listDefinitions(): CustomResourceDefinition[] {
     return this.#crdCache.all().map(({ object }) => object as CustomResourceDefinition);
   }
 
   /** Applies changes from the cache, and starts the reconciliation of all definitions. */
   #sync(): void {
     if (this.#stopped) return;
-    const definitionsByName = new Map(this.#definitions().map((definition) => [definition.metadata.name, definition]));
+    const definitionsByName = new Map(this.#listDefinitions().map((definition) => [definition.metadata.name, definition]));
     let changed = false;
-    for (const [name, entry] of this.#entries) {
+    for (const [name, entry] of this.#servedCrds) {
       const definition = definitionsByName.get(name);
       if (definition !== undefined && isServedAlike(definition, entry.definition)) {
-        this.#entries.set(name, { ...entry, definition });
+        this.#servedCrds.set(name, { ...entry, definition });
         continue;
       }
-      this.#drop(entry);
-      this.#entries.delete(name);
+      this.#stopServing(entry);
+      this.#servedCrds.delete(name);
       changed = true;
     }
     for (const [name, definition] of definitionsByName) {
-      if (!this.#entries.has(name) && isTrue(definition, 'Established')) {
-        this.#entries.set(name, this.#serve(definition));
+      if (!this.#servedCrds.has(name) && isTrue(definition, 'Established')) {
+        this.#servedCrds.set(name, this.#serve(definition));
         changed = true;
       }
       void this.#reconcile(name);
@@ -199,7 +199,7 @@ export class CustomResources {
     if (changed) this.#publish();
   }
 
-  #serve(definition: CustomResourceDefinition): Entry {
+  #serve(definition: CustomResourceDefinition): ServedCrd {
     const convert = webhookConverter(this.#world, this.#webhook, definition);
     const version = (name: string) => versions.find(({ kind }) => groupVersionOf(kind) === name)?.kind;
     const conversion = convert === undefined ? { version } : { convert, version };
@@ -210,14 +210,14 @@ export class CustomResources {
     return { definition, versions };
   }
 
-  #drop(entry: Entry): void {
+  #stopServing(entry: ServedCrd): void {
     for (const { kind, dispose } of entry.versions) {
       void this.#apiObjects.storage.removeKind(kind).then(dispose);
     }
   }
 
   #publish(): void {
-    const served = [...this.#entries.values()].flatMap(({ versions }) =>
+    const served = [...this.#servedCrds.values()].flatMap(({ versions }) =>
       versions.filter(({ version }) => version.served),
     );
     this.#byResource = new Map(
@@ -259,13 +259,13 @@ export class CustomResources {
    * conflicts, and if a definition has changed meanwhile.
    */
   async #reconcile(name: string): Promise<void> {
-    this.#dirty.add(name);
+    this.#dirtyNames.add(name);
     if (this.#reconciling.has(name)) return;
     this.#reconciling.add(name);
     try {
-      while (!this.#stopped && this.#dirty.delete(name)) {
+      while (!this.#stopped && this.#dirtyNames.delete(name)) {
         if (await this.#tryReconcile(name)) continue;
-        this.#dirty.add(name);
+        this.#dirtyNames.add(name);
         await this.#world.timers.sleep(retryMs);
       }
     } finally {
@@ -276,7 +276,7 @@ export class CustomResources {
   /** Returns true if no work is left. */
   async #tryReconcile(name: string): Promise<boolean> {
     try {
-      const definition = this.#definitions().find((candidate) => candidate.metadata.name === name);
+      const definition = this.#listDefinitions().find((candidate) => candidate.metadata.name === name);
       if (definition === undefined) return true;
       if (definition.metadata.deletionTimestamp !== undefined) return await this.#cleanUp(definition);
       await this.#updateStatus(definition);
@@ -294,7 +294,7 @@ export class CustomResources {
 
   async #updateStatus(definition: CustomResourceDefinition): Promise<void> {
     const { clock } = this.#world;
-    const desiredStatus = decideNames(definition, this.#definitions(), clock.nowMs());
+    const desiredStatus = decideNames(definition, this.#listDefinitions(), clock.nowMs());
     const isTracked = hasFeature(this.#world, 'CRDObservedGenerationTracking');
     const isObserved = !isTracked || definition.status?.observedGeneration === definition.metadata.generation;
     if (isObserved && sameStatus(desiredStatus, definition.status)) return;
@@ -303,7 +303,7 @@ export class CustomResources {
     const { name } = definition.metadata;
     const ref = { kind: crdKind, namespace: '', name };
     await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {
-      const status = decideNames(object as CustomResourceDefinition, this.#definitions(), clock.nowMs());
+      const status = decideNames(object as CustomResourceDefinition, this.#listDefinitions(), clock.nowMs());
       const observed = isTracked ? { observedGeneration: object.metadata.generation } : {};
       const conditions = status.conditions?.map((condition) => ({ ...condition, ...observed }));
       object.status = { ...status, conditions, ...observed };
@@ -314,7 +314,7 @@ export class CustomResources {
   async #cleanUp(definition: CustomResourceDefinition): Promise<boolean> {
     const { name, finalizers = [] } = definition.metadata;
     if (!finalizers.includes(cleanupFinalizer)) return true;
-    const storage = this.#entries.get(name)?.versions.find(({ version }) => version.storage);
+    const storage = this.#servedCrds.get(name)?.versions.find(({ version }) => version.storage);
     const remainingCount = storage === undefined ? 0 : await this.#deleteAll(storage.kind);
     const ref = { kind: crdKind, namespace: '', name };
     if (remainingCount > 0) {
@@ -378,7 +378,7 @@ function sameStatus(a: CustomResourceDefinition['status'], b: CustomResourceDefi
       [...(status?.conditions ?? [])]
         .map(({ type, status: is, reason, message }) => [type, is, reason, message])
         .sort(),
-      equalityText(status?.acceptedNames ?? {}),
+      canonicalKey(status?.acceptedNames ?? {}),
     ]);
   return comparisonKey(a) === comparisonKey(b);
 }

@@ -26,7 +26,7 @@ export const definitionStrategy: Strategy = {
   validate: (object, old) =>
     // An unchanged spec is not checked again, so accepted rules stay, even if newer checks would reject them.
     deepEqual(object.spec, old?.spec) ? [] : ruleErrors(object as CustomResourceDefinition),
-  decideDelete: () => ({ graceSeconds: 0, held: true }),
+  decideDelete: () => ({ graceSeconds: 0, isRemovalBlocked: true }),
   markDeleted: (object) => {
     const { metadata } = object;
     const finalizers = metadata.finalizers ?? [];

@@ -105,12 +105,12 @@ function takenNames(
 ) {
   const taken = (listed: (names: Names) => (string | undefined)[]) => {
     const acceptedNames = listed(definition.status?.acceptedNames);
-    const held = competingCrds.flatMap((rival) => {
+    const heldNames = competingCrds.flatMap((rival) => {
       const competitorNames = listed(rival.status?.acceptedNames);
       if (!hasPrecedence(rival, definition)) return competitorNames.filter((name) => !acceptedNames.includes(name));
       return rival.status?.conditions?.length ? competitorNames : listed(rival.spec.names);
     });
-    return new Set(held.flatMap((name) => name || []));
+    return new Set(heldNames.flatMap((name) => name || []));
   };
   return {
     resources: taken((names) => [names?.plural, names?.singular, ...(names?.shortNames ?? [])]),

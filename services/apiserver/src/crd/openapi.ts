@@ -10,8 +10,8 @@ import {
   type Versioned,
 } from '@kubelab/api';
 import type { Document, SwaggerPart } from '../openapi/contract.js';
-import { documentOf, makeDocument, swaggerPartOf } from '../openapi/documents.js';
-import { collectSchemas, gvk, reference } from '../openapi/schemas.js';
+import { assembleV3Document, makeDocument, swaggerPartOf } from '../openapi/documents.js';
+import { collectSchemas, gvkOf, reference } from '../openapi/schemas.js';
 import { openApiName, type ServedVersion } from './custom-kind.js';
 
 const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
@@ -47,7 +47,7 @@ export function buildCustomV3Document(
   });
   collectSchemas(cluster, 'v3', objectMeta, schemas);
   collectSchemas(cluster, 'v3', listMeta, schemas);
-  return makeDocument(documentOf(cluster, kinds, schemas));
+  return makeDocument(assembleV3Document(cluster, kinds, schemas));
 }
 
 /** The OpenAPI v2 definitions of all custom resources. */
@@ -58,7 +58,7 @@ export function buildCustomSwagger(served: readonly ServedVersion[]): SwaggerPar
     const plain = toV2Schema(schema);
     const properties = isObject(plain.properties) ? plain.properties : {};
     const metadata = { ...reference('v2', objectMeta), description: metadataDescription };
-    const baseSchema = { type: 'object', 'x-kubernetes-group-version-kind': [gvk(kind)] };
+    const baseSchema = { type: 'object', 'x-kubernetes-group-version-kind': [gvkOf(kind)] };
     // If properties were listed, clients would reject all other fields.
     definitions[name] = preservesUnknown(schema)
       ? baseSchema
@@ -73,7 +73,7 @@ export function buildCustomSwagger(served: readonly ServedVersion[]): SwaggerPar
       required: ['items'],
       description: `A list of ${kind.kind}.`,
       properties: { apiVersion, kind: kindField, metadata: reference('v2', listMeta), items },
-      'x-kubernetes-group-version-kind': [{ ...gvk(kind), kind: kind.listKind }],
+      'x-kubernetes-group-version-kind': [{ ...gvkOf(kind), kind: kind.listKind }],
     };
     return { ...kind, schema: name };
   });
@@ -89,10 +89,10 @@ const v3OnlyKeywords = ['allOf', 'anyOf', 'oneOf', 'not', 'nullable'];
  */
 function toV2Schema(schema: Schema): Record<string, unknown> {
   const { description } = schema;
-  const described = description === undefined ? {} : { description };
-  if (schema.nullable === true) return described;
-  if (isIntOrString(schema)) return { ...described, 'x-kubernetes-int-or-string': true };
-  if (preservesUnknown(schema)) return { ...described, 'x-kubernetes-preserve-unknown-fields': true };
+  const descriptionField = description === undefined ? {} : { description };
+  if (schema.nullable === true) return descriptionField;
+  if (isIntOrString(schema)) return { ...descriptionField, 'x-kubernetes-int-or-string': true };
+  if (preservesUnknown(schema)) return { ...descriptionField, 'x-kubernetes-preserve-unknown-fields': true };
   const v2Keywords = Object.fromEntries(Object.entries(schema).filter(([name]) => !v3OnlyKeywords.includes(name)));
   const [items, additional, properties] = [itemsOf(schema), additionalPropertiesOf(schema), propertiesOf(schema)];
   return {
@@ -121,7 +121,7 @@ function resourceSchema(schema: Schema, kind: KindInfo): object {
   return {
     ...schema,
     properties: { ...Object.fromEntries(propertiesOf(schema)), apiVersion, kind: kindField, metadata },
-    'x-kubernetes-group-version-kind': [gvk(kind)],
+    'x-kubernetes-group-version-kind': [gvkOf(kind)],
   };
 }
 
@@ -136,6 +136,6 @@ function listSchema(name: string, kind: KindInfo): object {
       metadata: ref(listMeta),
       items: { type: 'array', items: ref(name), description: `Every ${kind.kind} that was found.` },
     },
-    'x-kubernetes-group-version-kind': [{ ...gvk(kind), kind: kind.listKind }],
+    'x-kubernetes-group-version-kind': [{ ...gvkOf(kind), kind: kind.listKind }],
   };
 }

@@ -71,11 +71,11 @@ function parseOrRefuse(call: ApiCall, makeError: (why: string) => ApiError): Par
 function checkCustomType(request: BodyRequest, value: unknown): void {
   if (request.kind.custom === undefined || !isObject(value)) return;
   const { kind = '', apiVersion = '' } = value;
-  const expected = groupVersionOf(request.kind);
+  const expectedApiVersion = groupVersionOf(request.kind);
   if (kind === '') throw unrecognized(request, `Object 'Kind' is missing in '${jsonText(value)}'`);
-  if (typeof apiVersion === 'string' && apiVersion !== expected)
+  if (typeof apiVersion === 'string' && apiVersion !== expectedApiVersion)
     throw statusErrors.badRequest(
-      `the API version in the data (${apiVersion}) does not match the expected API version (${expected})`,
+      `the API version in the data (${apiVersion}) does not match the expected API version (${expectedApiVersion})`,
     );
 }
 
@@ -115,7 +115,7 @@ export function readPatch(request: BodyRequest, parent = request.kind): Patch {
     statusErrors.badRequest(`error decoding patch: ${why}`),
   );
   if (type === 'apply') {
-    const intent = decodeDeclared(kind, value, scope.world);
+    const intent = decodeApplyPatch(kind, value, scope.world);
     const isChanged = kind.custom === undefined && isKubeObject(value) && !deepEqual(value, intent);
     validateApplyFields(call, duplicates, scope);
     return {
@@ -142,10 +142,10 @@ export function readPatch(request: BodyRequest, parent = request.kind): Patch {
  * Rejects unknown fields in a server-side apply regardless of fieldValidation, because the applier becomes
  * their owner.
  */
-function decodeDeclared(kind: KindInfo, intent: unknown, cluster: Versioned): KubeObject {
-  const expected = { apiVersion: groupVersionOf(kind), kind: kind.kind };
-  const { apiVersion = '', kind: sentKind = '' } = isObject(intent) ? intent : expected;
-  if (apiVersion !== expected.apiVersion || sentKind !== expected.kind)
+function decodeApplyPatch(kind: KindInfo, intent: unknown, cluster: Versioned): KubeObject {
+  const expectedTypeMeta = { apiVersion: groupVersionOf(kind), kind: kind.kind };
+  const { apiVersion = '', kind: sentKind = '' } = isObject(intent) ? intent : expectedTypeMeta;
+  if (apiVersion !== expectedTypeMeta.apiVersion || sentKind !== expectedTypeMeta.kind)
     throw statusErrors.badRequest(
       `invalid object type: ${goText(apiVersion).includes('/') ? '' : '/'}${goText(apiVersion)}, Kind=${goText(sentKind)}`,
     );

@@ -33,7 +33,7 @@ export function createClusterDialer({
     const ip = parseIp(host);
     return ip !== undefined && unrouted.some((range) => containsIp(range, ip));
   };
-  const dialContext = ({ metadata: { namespace = '' } }: Pod | Service) => {
+  const createDialContext = ({ metadata: { namespace = '' } }: Pod | Service) => {
     // The signal never aborts: the caller ends the connection with done().
     const call = { signal: new AbortController().signal, trace: newTraceparent(world.random) };
     return { apiObjects, namespace, world, call };
@@ -46,7 +46,7 @@ export function createClusterDialer({
       .map(({ object }) => object as Pod);
     const pod = pods.find(({ status }) => status?.podIP === host && status.phase === 'Running');
     if (pod === undefined) throw new Error(`dial tcp ${host}:${port}: connect: no route to host`);
-    return throughKubelet(dialContext(pod), pod, port, context, tls);
+    return throughKubelet(createDialContext(pod), pod, port, context, tls);
   };
   return async (address) => {
     const services = isUnrouted(address.host) ? apiObjects.storage.cache(serviceKind).all() : [];
@@ -55,7 +55,7 @@ export function createClusterDialer({
       .find(({ spec }) => spec?.clusterIP === address.host);
     if (service === undefined) return toEndpoint(address);
     const reference = { name: service.metadata.name, port: String(address.port) };
-    const target = await connectToService(dialContext(service), reference, context, tls);
+    const target = await connectToService(createDialContext(service), reference, context, tls);
     return target.stream === undefined ? toEndpoint(target) : target;
   };
 }

@@ -22,7 +22,7 @@ const aggregatedVersions = ['v2', 'v2beta1'] as const;
  * Serves /api, /apis, /apis/G, /api/v1 and /apis/G/V, in the aggregated form if the client requests it.
  * Returns undefined for other paths.
  */
-export function discovery(call: ApiCall, path: string, servedVersions: readonly ServedVersion[]): ApiReply | undefined {
+export function serveDiscovery(call: ApiCall, path: string, servedVersions: readonly ServedVersion[]): ApiReply | undefined {
   const parts = path.split('/').filter((part) => part !== '');
   const [root, group, version, ...rest] = parts;
   if (rest.length > 0 || (root !== 'api' && root !== 'apis')) return undefined;

@@ -2,7 +2,7 @@ import { type ApiError, groupVersionOf, jsonText, type KindInfo } from '@kubelab
 import type { World } from '@kubelab/world';
 import { partialMetadata } from '../printers/partial.js';
 import { tableFor } from '../printers/table.js';
-import { encodeMessage, encodeProtobuf, enveloped, watchFrame } from '../protobuf/encode.js';
+import { encodeMessage, encodeProtobuf, wrapInEnvelope, watchFrame } from '../protobuf/encode.js';
 import { transcodeMessage } from '../protobuf/transcode.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { servedForm } from '../storage/stored-object.js';
@@ -48,12 +48,12 @@ export class EventEncoder {
     this.#isPlainJson = form.form === 'object' && form.type !== protobufType;
   }
 
-  event(type: 'ADDED' | 'MODIFIED', stored: StoredObject): Uint8Array {
-    if (this.#isPlainJson) return stored.encoded(type, () => Buffer.concat([eventPrefixes[type], stored.json, eventSuffix]));
+  encodeChange(type: 'ADDED' | 'MODIFIED', stored: StoredObject): Uint8Array {
+    if (this.#isPlainJson) return stored.encodedEvent(type, () => Buffer.concat([eventPrefixes[type], stored.json, eventSuffix]));
     const { form } = this.#form;
-    if (form === 'object') return stored.encoded(this.#cacheKey(type), () => this.#frameOf(type, stored));
+    if (form === 'object') return stored.encodedEvent(this.#cacheKey(type), () => this.#encodeProtobufFrame(type, stored));
     if (form === 'partial')
-      return stored.encoded(this.#cacheKey(type), () =>
+      return stored.encodedEvent(this.#cacheKey(type), () =>
         this.#encode(type, this.#inRequestedForm(stored.object)),
       );
     // Not shared: rows contain ages relative to now, and only the first row of a watch
@@ -62,13 +62,13 @@ export class EventEncoder {
   }
 
   /** Encodes a DELETED event: the last state of the object, with the revision of its deletion. */
-  deleted(previous: StoredObject, revision: number): Uint8Array {
+  encodeDeletion(previous: StoredObject, revision: number): Uint8Array {
     const encode = () => {
       const object = previous.peek();
       const metadata = { ...object.metadata, resourceVersion: String(revision) };
       return this.#encode('DELETED', this.#inRequestedForm({ ...object, metadata }));
     };
-    return this.#form.form === 'table' ? encode() : previous.encoded(this.#cacheKey('DELETED'), encode);
+    return this.#form.form === 'table' ? encode() : previous.encodedEvent(this.#cacheKey('DELETED'), encode);
   }
 
   encodeBookmark(revision: number, annotations?: Readonly<Record<string, string>>): Uint8Array {
@@ -93,7 +93,7 @@ export class EventEncoder {
     return this.#encode('BOOKMARK', { ...head, metadata });
   }
 
-  error(error: ApiError): Uint8Array {
+  encodeError(error: ApiError): Uint8Array {
     return this.#encode('ERROR', error.status);
   }
 
@@ -103,9 +103,9 @@ export class EventEncoder {
     return `${event} ${form} ${version}${type === protobufType ? ' protobuf' : ''}`;
   }
 
-  #frameOf(type: string, stored: StoredObject): Uint8Array {
+  #encodeProtobufFrame(type: string, stored: StoredObject): Uint8Array {
     const message = messageOfStored(this.#kind, stored);
-    return watchFrame(type, enveloped(groupVersionOf(this.#kind), this.#kind.kind, message));
+    return watchFrame(type, wrapInEnvelope(groupVersionOf(this.#kind), this.#kind.kind, message));
   }
 
   #encode(type: string, object: object): Uint8Array {

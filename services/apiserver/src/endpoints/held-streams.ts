@@ -20,15 +20,15 @@ export function holdSeatsUntilRead(
   // Also release on abort, because a client that disconnects before the response starts never reads the body.
   if (signal.aborted) releaseSeats();
   else signal.addEventListener('abort', releaseSeats, { once: true });
-  return held(body, () => releaseSeats);
+  return holdWhileReading(body, () => releaseSeats);
 }
 
-/** Calls `hold` when reading of the stream begins, and the function that it returned when reading ends. */
-export async function* held(
+/** Calls `acquire` when reading of the stream begins, and the function that it returned when reading ends. */
+export async function* holdWhileReading(
   body: AsyncIterable<StreamChunk>,
-  hold: () => Release,
+  acquire: () => Release,
 ): AsyncGenerator<StreamChunk> {
-  const release = hold();
+  const release = acquire();
   try {
     yield* body;
   } finally {

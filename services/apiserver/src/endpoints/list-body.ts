@@ -31,7 +31,7 @@ interface Writer {
  * whole list is created.
  */
 export async function listReply(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
-  return { value: () => listForAudit(context, page), ...(await encodedList(context, page)) };
+  return { value: () => listForAudit(context, page), ...(await encodeList(context, page)) };
 }
 
 const auditedListBytesMax = 10 * 2 ** 20;
@@ -50,7 +50,7 @@ function encodeWhole(writer: Writer, page: readonly StoredObject[]): Buffer {
   return Buffer.concat([encoder.encode(writer.head), ...written, encoder.encode(writer.tail)]);
 }
 
-async function encodedList(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
+async function encodeList(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
   if (context.form.type === protobufType) return protobufList(context, page);
   const headers = { 'content-type': context.form.type };
   const writer = writerFor(context, page.length === 0);
@@ -75,7 +75,7 @@ async function* encodeChunks(
       bufferedParts.push(bytes);
       size += bytes.byteLength;
     }
-    if (size < pieceBytes && !pace.due) continue;
+    if (size < pieceBytes && !pace.isUsedUp) continue;
     yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
     bufferedParts = [];
     size = 0;
@@ -85,26 +85,26 @@ async function* encodeChunks(
   yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
 }
 
-function writerFor(context: ListContext, empty: boolean): Writer {
+function writerFor(context: ListContext, isEmpty: boolean): Writer {
   const { form, kind, metadata, call, nowMs, kubernetesVersion } = context;
   if (form.form === 'table') {
     const includeObject = includeObjectOf(call);
     const head = tableHead(kind, { metadata, version: form.version, kubernetesVersion });
-    return jsonWriter(call, head, 'rows', empty, (stored) =>
+    return jsonWriter(call, head, 'rows', isEmpty, (stored) =>
       tableRow(kind, stored.object, { nowMs, includeObject, version: form.version, kubernetesVersion }),
     );
   }
   if (form.form === 'partial') {
     const head = { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${form.version}`, metadata };
-    return jsonWriter(call, head, 'items', empty, ({ object }) => partialMetadata(object, form.version));
+    return jsonWriter(call, head, 'items', isEmpty, ({ object }) => partialMetadata(object, form.version));
   }
   const head = {
     kind: kind.listKind,
     apiVersion: groupVersionOf(kind),
     metadata: kind.custom === undefined ? metadata : { continue: '', ...metadata },
   };
-  if (form.type === 'application/yaml') return yamlWriter(kind, head, empty);
-  if (wantsPretty(call)) return jsonWriter(call, head, 'items', empty, (stored) => itemOf(kind, stored));
+  if (form.type === 'application/yaml') return yamlWriter(kind, head, isEmpty);
+  if (wantsPretty(call)) return jsonWriter(call, head, 'items', isEmpty, (stored) => itemOf(kind, stored));
   const openHeadJson = JSON.stringify(head).slice(0, -1);
   return {
     head: `${openHeadJson},"items":[`,
@@ -136,7 +136,7 @@ function jsonWriter(
   call: ApiCall,
   head: object,
   key: 'items' | 'rows',
-  empty: boolean,
+  isEmpty: boolean,
   toItem: (stored: StoredObject) => unknown,
 ): Writer {
   if (!wantsPretty(call)) {
@@ -150,14 +150,14 @@ function jsonWriter(
   return {
     head: `${JSON.stringify(head, null, 2).slice(0, -2)},\n  "${key}": [`,
     item: (stored, isFirst) => [encoder.encode(`${isFirst ? '' : ','}\n    ${indented(stored)}`)],
-    tail: empty ? ']\n}\n' : '\n  ]\n}\n',
+    tail: isEmpty ? ']\n}\n' : '\n  ]\n}\n',
   };
 }
 
 /** Kubernetes sorts the keys of YAML, so `items` comes between `apiVersion` and `kind`. */
-function yamlWriter(kind: KindInfo, { apiVersion, ...rest }: ListHead, empty: boolean): Writer {
+function yamlWriter(kind: KindInfo, { apiVersion, ...rest }: ListHead, isEmpty: boolean): Writer {
   return {
-    head: `${yamlText({ apiVersion })}items:${empty ? ' []' : ''}\n`,
+    head: `${yamlText({ apiVersion })}items:${isEmpty ? ' []' : ''}\n`,
     item: (stored) => [encoder.encode(yamlText([itemOf(kind, stored)]))],
     tail: yamlText(rest),
   };

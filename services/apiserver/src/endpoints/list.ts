@@ -34,7 +34,7 @@ export function selection(
   namespace: string,
   name: string,
   call: Pick<ApiCall, 'query'>,
-): { selects: ObjectFilter; filtered: boolean } {
+): { selects: ObjectFilter; hasSelectors: boolean } {
   const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
   const fields = parseFieldSelector(call.query.fieldSelector?.[0] ?? '');
   assertSelectable(kind, fields);
@@ -43,15 +43,15 @@ export function selection(
   );
   if (name !== '' && fields.length > 0 && !selectsName)
     throw statusErrors.badRequest("fieldSelector metadata.name doesn't match requested name");
-  const filtered = labels.length + fields.length > 0;
+  const hasSelectors = labels.length + fields.length > 0;
   const prefix = namespace === '' ? '' : collectionPrefixText(kind, namespace);
   const suffix = name === '' ? '' : `/${name}`;
   const matches: ObjectFilter = ({ object }) =>
     matchesAll(labels, object.metadata.labels) && matchesFields(fields, object, kind.custom !== undefined);
   // The cache decodes an object only if a label or field selector must inspect it.
   const selects: ObjectFilter = (stored) =>
-    stored.key.startsWith(prefix) && stored.key.endsWith(suffix) && (!filtered || matches(stored));
-  return { selects, filtered };
+    stored.key.startsWith(prefix) && stored.key.endsWith(suffix) && (!hasSelectors || matches(stored));
+  return { selects, hasSelectors };
 }
 
 const undecodableNamedMax = 5;
@@ -84,7 +84,7 @@ export async function listObjects(request: ListRequest): Promise<ApiReply> {
 /** Returns the objects that the query selects, and the metadata of their list. */
 export async function listPage(request: ListRequest) {
   const { kind, namespace, call, warn } = request;
-  const { selects, filtered } = selection(kind, namespace, '', call);
+  const { selects, hasSelectors } = selection(kind, namespace, '', call);
   const options = readListOptions(call.query, 'list');
   const { objects, undecodable, revision, remaining } = await readListing(request, options, selects);
   if (undecodable.length > 0) warn(undecodableWarning(undecodable));
@@ -93,7 +93,7 @@ export async function listPage(request: ListRequest) {
     ...(remaining === undefined
       ? {}
       : { continue: encodeContinue(kind, namespace, { revision, after: remaining.after }) }),
-    ...(remaining === undefined || filtered ? {} : { remainingItemCount: remaining.count }),
+    ...(remaining === undefined || hasSelectors ? {} : { remainingItemCount: remaining.count }),
   };
   return { objects, metadata };
 }
@@ -139,14 +139,14 @@ async function readListing(
       throw statusErrors.badRequest('specifying resource version is not allowed when using continue');
     if (continuation.revision !== undefined)
       return readNextPage(request, { ...continuation, revision: continuation.revision, limit }, selects);
-    await storage.fresh(kind, call.signal);
+    await storage.consistentCache(kind, call.signal);
     return readCachePage(request, { after: continuation.after, limit }, selects);
   }
   // Read from the store, so that unconvertible objects in other namespaces do not block this namespace's
   // deletion.
   if (resourceVersion === undefined && namespace !== '' && cache.failsToConvert())
     return storePage(request, { after: '', revision: await storage.currentRevision(), limit }, selects);
-  if (resourceVersion === undefined) await storage.fresh(kind, call.signal);
+  if (resourceVersion === undefined) await storage.consistentCache(kind, call.signal);
   else if (!allowsStale(options, 'list')) return pageAtRevision(request, resourceVersion, limit, selects);
   else await cache.waitFor(resourceVersion, call.signal);
   const page = { after: '', limit: resourceVersion === 0 ? 0 : limit };
@@ -166,7 +166,7 @@ async function readCachePage(
   const selectedObjects: StoredObject[] = [];
   for (const stored of cache.page(namespace, after)) {
     if (selects(stored)) selectedObjects.push(stored);
-    if (pace.due) await pace.pause();
+    if (pace.isUsedUp) await pace.pause();
   }
   const lastOnPage = selectedObjects[limit - 1];
   if (limit === 0 || lastOnPage === undefined || selectedObjects.length <= limit)

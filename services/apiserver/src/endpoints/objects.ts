@@ -115,10 +115,10 @@ export async function patchObject(request: ObjectCall): Promise<ApiReply> {
 export async function deleteObject(request: ObjectCall): Promise<ApiReply> {
   const { kind, name, apiObjects, call, form } = request;
   const scope = deletionScope(request);
-  const { object, gone } = await apiObjects.delete(scope, ref(request), readDeleteOptions(call));
-  if (!gone && legacyPropagationPolicy(sentDeleteOptions(call)) === 'Background')
+  const { object, isRemoved } = await apiObjects.delete(scope, ref(request), readDeleteOptions(call));
+  if (!isRemoved && legacyPropagationPolicy(sentDeleteOptions(call)) === 'Background')
     return objectReply(request, 202, object);
-  if (!gone || builtInOf(kind)?.returnsDeleted) return objectReply(request, 200, object);
+  if (!isRemoved || builtInOf(kind)?.returnsDeleted) return objectReply(request, 200, object);
   const group = kind.group === '' ? {} : { group: kind.group };
   const details = { name, ...group, kind: kind.resource, uid: object.metadata.uid };
   return reply(
@@ -201,7 +201,7 @@ function aspectOf({ subresource }: ObjectCall): Aspect {
 }
 
 function readDeleteOptions(call: ApiCall): DeleteOptions {
-  return deleteOptionsOf(sentDeleteOptions(call));
+  return parseDeleteOptions(sentDeleteOptions(call));
 }
 
 /** Reads DeleteOptions from the body. Query parameters are used only if there is no body. */
@@ -223,11 +223,11 @@ function legacyPropagationPolicy({ orphanDependents: shouldOrphan }: Record<stri
   return shouldOrphan ? 'Orphan' : 'Background';
 }
 
-export function deleteOptionsOf(body: Record<string, unknown>): DeleteOptions {
-  const grace = body.gracePeriodSeconds ?? undefined;
+export function parseDeleteOptions(body: Record<string, unknown>): DeleteOptions {
+  const graceSeconds = body.gracePeriodSeconds ?? undefined;
   const [explicitPolicy, older] = [body.propagationPolicy ?? undefined, legacyPropagationPolicy(body)];
   const policy = explicitPolicy ?? older;
-  if (grace !== undefined && !Number.isInteger(grace))
+  if (graceSeconds !== undefined && !Number.isInteger(graceSeconds))
     throw statusErrors.badRequest('gracePeriodSeconds: must be an integer');
   const propagationPolicy = (['Orphan', 'Background', 'Foreground'] as const).find(
     (known) => known === policy,
@@ -250,7 +250,7 @@ export function deleteOptionsOf(body: Record<string, unknown>): DeleteOptions {
   const asString = (value: unknown) => (typeof value === 'string' ? value : undefined);
   return {
     // Kubernetes treats a negative grace period as one second.
-    gracePeriodSeconds: typeof grace !== 'number' ? undefined : grace < 0 ? 1 : grace,
+    gracePeriodSeconds: typeof graceSeconds !== 'number' ? undefined : graceSeconds < 0 ? 1 : graceSeconds,
     propagationPolicy,
     preconditions: { uid: asString(preconditions.uid), resourceVersion: asString(preconditions.resourceVersion) },
   };

@@ -5,17 +5,17 @@ import { taggedReply } from './negotiate.js';
 
 /**
  * Serves /openapi/v2 and /openapi/v3, which kubectl uses to validate, apply and explain objects. Returns
- * undefined for other paths. `documentsOf` is called only for these paths, because it builds the documents of
+ * undefined for other paths. `getDocuments` is called only for these paths, because it builds the documents of
  * custom resources.
  */
 export async function openApi(
   call: ApiCall,
   path: string,
   turn: Turn,
-  documentsOf: () => Documents,
+  getDocuments: () => Documents,
 ): Promise<ApiReply | undefined> {
   if (!path.startsWith('/openapi/')) return undefined;
-  const documents = documentsOf();
+  const documents = getDocuments();
   if (path === '/openapi/v2') return v2(call, turn, documents);
   if (path === '/openapi/v3' || path === '/openapi/v3/') return index(call, turn, documents);
   if (!path.startsWith('/openapi/v3/')) return undefined;

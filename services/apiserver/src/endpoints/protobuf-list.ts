@@ -28,7 +28,7 @@ export async function protobufList(context: ListContext, page: readonly StoredOb
     const prefix = itemPrefix(listHead.apiVersion, message.byteLength);
     items.push(prefix, message);
     itemsBytes += prefix.byteLength + message.byteLength;
-    if (pace.due) await pace.pause();
+    if (pace.isUsedUp) await pace.pause();
   }
   const { head, tail } = listFrame(listHead, itemsBytes);
   const headers = { 'content-type': form.type };

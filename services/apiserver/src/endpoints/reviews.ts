@@ -127,7 +127,7 @@ async function reviewToken(tokens: Tokens, spec: Spec): Promise<object> {
     throw statusErrors.badRequest('token is required for TokenReview in authentication');
   const requested = Array.isArray(spec.audiences) ? spec.audiences.map(String) : [];
   const verdict = await tokens.authenticate(token, requested.length === 0 ? undefined : requested);
-  if (!verdict.holds)
+  if (!verdict.isValid)
     return {
       user: {},
       error: verdict.reason === 'invalid bearer token' ? verdict.reason : `[invalid bearer token, ${verdict.reason}]`,

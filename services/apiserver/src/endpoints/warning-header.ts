@@ -1,4 +1,4 @@
-import { headerValue } from '@kubelab/world';
+import { encodeHeaderValue } from '@kubelab/world';
 
 /** Maximum length of all warnings together, like in apiserver/pkg/endpoints/filters/warning.go. */
 const totalCharactersMax = 4 * 1024;
@@ -15,7 +15,7 @@ export function warningHeader(warnings: readonly string[]): string | undefined {
   const includedTexts = isLong ? withinTotal(texts) : texts;
   if (includedTexts.length === 0) return undefined;
   const quoted = includedTexts.map((text) => `299 - "${text.replace(/["\\]/g, '\\$&')}"`);
-  return headerValue(quoted.join(', '));
+  return encodeHeaderValue(quoted.join(', '));
 }
 
 /** Shortens each warning, and omits the last ones if they still exceed the total limit. */

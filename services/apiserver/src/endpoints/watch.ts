@@ -62,15 +62,15 @@ export async function watch(
   const { world } = dependencies;
   const selects = watchSelection(kind, scope, call);
   const options = readListOptions(call.query, 'watch');
-  const encode = new EventEncoder(kind, form, includeObjectOf(call), world);
+  const encoder = new EventEncoder(kind, form, includeObjectOf(call), world);
   const headers = { 'content-type': watchType(form), 'transfer-encoding': 'chunked' };
   try {
     const start = await resolveStart(dependencies, kind, options, call.signal);
-    const stream = startStream(dependencies, call, options, { ...start, selects, encode });
+    const stream = startStream(dependencies, call, options, { ...start, selects, encoder });
     return { code: 200, headers, messages: 'events', ...stream };
   } catch (error) {
     if (!(error instanceof ApiError) || !['Expired', 'Timeout'].includes(error.reason)) throw error;
-    const body = singleChunk({ bytes: encode.error(error), trace: undefined });
+    const body = singleChunk({ bytes: encoder.encodeError(error), trace: undefined });
     return { code: 200, headers, body, messages: 'events' };
   }
 }
@@ -91,13 +91,13 @@ async function resolveStart(
   const { resourceVersion, sendInitialEvents } = options;
   const cache = storage.cache(kind);
   const sendsInitialState = sendInitialEvents ?? (resourceVersion === undefined || resourceVersion === 0);
-  if (resourceVersion === undefined) await storage.fresh(kind, signal);
+  if (resourceVersion === undefined) await storage.consistentCache(kind, signal);
   // If the watch starts at a revision that this cache has not reached, it need not wait: the changes arrive
   // later.
   else await cache.waitFor(sendsInitialState ? resourceVersion : 0, signal);
-  const earlier = stale?.staleRevision(cache);
-  const past = earlier === undefined ? undefined : cache.pageAt(earlier, '', '');
-  if (earlier !== undefined && past !== undefined) return { cache, startRevision: earlier, initial: past };
+  const staleRevision = stale?.staleRevision(cache);
+  const past = staleRevision === undefined ? undefined : cache.pageAt(staleRevision, '', '');
+  if (staleRevision !== undefined && past !== undefined) return { cache, startRevision: staleRevision, initial: past };
   if (sendsInitialState) return { cache, startRevision: cache.revision, initial: cache.all() };
   const startRevision = resourceVersion === undefined || resourceVersion === 0 ? cache.revision : resourceVersion;
   cache.assertRetained(startRevision);
@@ -106,7 +106,7 @@ async function resolveStart(
 
 interface ActiveWatch extends WatchStart {
   readonly selects: ObjectFilter;
-  readonly encode: EventEncoder;
+  readonly encoder: EventEncoder;
 }
 
 /** Subscribes to the cache. Returns the response's body: the initial state, then an event per change. */
@@ -116,27 +116,27 @@ function startStream(
   options: ListOptions,
   activeWatch: ActiveWatch,
 ): Pick<ApiReply, 'body' | 'offerChunks'> {
-  const { cache, startRevision, initial, selects, encode } = activeWatch;
+  const { cache, startRevision, initial, selects, encoder } = activeWatch;
   const { allowWatchBookmarks: allowsBookmarks, sendInitialEvents } = options;
   const { world, storage } = dependencies;
   const queue = new EventQueue();
   const latestRevision = () => Math.max(startRevision, cache.revision);
-  const expired = () => encode.error(statusErrors.expired(`too old resource version: ${latestRevision()}`));
+  const expiredEvent = () => encoder.encodeError(statusErrors.expired(`too old resource version: ${latestRevision()}`));
   const gate = dependencies.openGate({
     send: createSender(dependencies, call, activeWatch, queue),
     finish: (last) => queue.finish(last),
-    expire: () => queue.finish(expired()),
+    expire: () => queue.finish(expiredEvent()),
   });
   const unsubscribe = cache.subscribe(startRevision, {
-    event: (event) => {
+    onEvent: (event) => {
       const change = event.revision > startRevision ? changeOf(event, selects) : undefined;
       if (change !== undefined) gate.change(change);
     },
-    ended: () => gate.end(undefined),
-    gone: () => queue.finish(expired()),
+    onClosed: () => gate.end(undefined),
+    onExpired: () => queue.finish(expiredEvent()),
   });
   const sendBookmark = () => {
-    const bookmark = encode.encodeBookmark(latestRevision());
+    const bookmark = encoder.encodeBookmark(latestRevision());
     gate.bookmark(() => queue.push(bookmark, undefined));
   };
   const timeoutSeconds =
@@ -145,7 +145,7 @@ function startStream(
       : Math.max(0, options.timeoutSeconds ?? 0);
   const timers: Timer[] = [
     world.timers.setTimeout(
-      () => gate.end(allowsBookmarks ? encode.encodeBookmark(latestRevision()) : undefined),
+      () => gate.end(allowsBookmarks ? encoder.encodeBookmark(latestRevision()) : undefined),
       timeoutSeconds * 1000,
     ),
     world.timers.setInterval(() => allowsBookmarks && sendBookmark(), bookmarkEveryMs),
@@ -160,11 +160,11 @@ function startStream(
   if (call.signal.aborted) stopWatch();
   queue.overflow = () => {
     const why = `the watcher is too slow: more than ${queueMax} events are pending; start a new watch`;
-    queue.finish(encode.error(statusErrors.expired(why)));
+    queue.finish(encoder.encodeError(statusErrors.expired(why)));
   };
   const initialEventsBookmark =
     sendInitialEvents === true && allowsBookmarks
-      ? encode.encodeBookmark(startRevision, { [initialEventsEnd]: 'true' })
+      ? encoder.encodeBookmark(startRevision, { [initialEventsEnd]: 'true' })
       : undefined;
   const initialChunks = initialEvents(initial, activeWatch, storage.beginWork());
   return {
@@ -179,21 +179,21 @@ function startStream(
 function createSender(
   { sent, tracer }: WatchDependencies,
   call: ApiCall,
-  { cache, encode }: ActiveWatch,
+  { cache, encoder }: ActiveWatch,
   queue: EventQueue,
 ): WatchOutlet['send'] {
   const { kind } = cache;
   return (change) => {
     const { type, stored, revision, trace } = change;
     try {
-      const chunk = type === 'DELETED' ? encode.deleted(stored, revision) : encode.event(type, stored);
+      const chunk = type === 'DELETED' ? encoder.encodeDeletion(stored, revision) : encoder.encodeChange(type, stored);
       sent.value += 1;
       const hasSpan = countWatcher(cache, revision) <= spansPerChangeMax;
       queue.push(chunk, trace, hasSpan ? watchSpan(tracer, call, kind, change) : undefined);
     } catch (error) {
       // Another program stored an object that has no protobuf form. Only this watch ends.
       if (!(error instanceof ProtobufError)) throw error;
-      queue.finish(encode.error(statusErrors.internal(error.message)));
+      queue.finish(encoder.encodeError(statusErrors.internal(error.message)));
     }
   };
 }
@@ -204,12 +204,12 @@ function createSender(
  */
 async function* initialEvents(
   initial: readonly StoredObject[],
-  { selects, encode }: Pick<ActiveWatch, 'selects' | 'encode'>,
+  { selects, encoder }: Pick<ActiveWatch, 'selects' | 'encoder'>,
   turn: () => Promise<void>,
 ): AsyncGenerator<StreamChunk> {
   for (const [index, stored] of initial.entries()) {
     if ((index + 1) % initialPerTurn === 0) await turn();
-    if (selects(stored)) yield { bytes: encode.event('ADDED', stored), trace: stored.trace };
+    if (selects(stored)) yield { bytes: encoder.encodeChange('ADDED', stored), trace: stored.trace };
   }
 }
 

@@ -33,7 +33,7 @@ export class ActiveFault {
   readonly #telemetry: Telemetry;
   readonly #listeners = new Set<() => void>();
   #matches = 0;
-  #hits = 0;
+  #hitCount = 0;
   #isHealed = false;
 
   constructor({ id, fault, telemetry, revision, shared }: ActiveFaultOptions) {
@@ -45,7 +45,7 @@ export class ActiveFault {
   }
 
   get hits(): number {
-    return this.#hits;
+    return this.#hitCount;
   }
 
   /**
@@ -54,7 +54,7 @@ export class ActiveFault {
    */
   match(call: ApiCall, request: ObservedRequest): boolean | Promise<boolean> {
     const { skip = 0, count } = this.fault;
-    const decide = (matchNumber: number | undefined) => {
+    const decideHit = (matchNumber: number | undefined) => {
       if (matchNumber === undefined || this.#isHealed) return false;
       this.#matches = Math.max(this.#matches, matchNumber);
       const isHit = matchNumber > skip && (count === undefined || matchNumber <= skip + count);
@@ -65,8 +65,8 @@ export class ActiveFault {
     // no longer needed.
     const isSettled = this.#matches >= skip + (count ?? 0);
     return this.shared === undefined || isSettled
-      ? decide(this.#matches + 1)
-      : this.shared.increment().then(decide);
+      ? decideHit(this.#matches + 1)
+      : this.shared.increment().then(decideHit);
   }
 
   /**
@@ -86,10 +86,10 @@ export class ActiveFault {
   }
 
   #recordHit({ user, path, trace }: ApiCall, { verb }: ObservedRequest): void {
-    this.#hits += 1;
+    this.#hitCount += 1;
     const { log, tracer } = this.#telemetry;
     const { effect } = this.fault;
-    const level = this.#hits <= loggedHitsMax ? 'info' : 'debug';
+    const level = this.#hitCount <= loggedHitsMax ? 'info' : 'debug';
     log[level]({ fault: this.id, effect, user: user.name, verb, path, trace }, 'a fault hit a request');
     const span = tracer.start(`fault ${effect}`, 'internal', trace);
     span?.set('kubelab.fault', this.id);

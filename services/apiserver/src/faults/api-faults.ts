@@ -33,9 +33,9 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   readonly #faults = new Map<string, ActiveFault>();
   readonly #observers = new Map<string, readonly ClientObserver[]>();
   readonly #watches = new Set<FaultyWatch>();
-  readonly #delayed = new Set<FaultyRequest>();
+  readonly #delayedRequests = new Set<FaultyRequest>();
   /** The faults that set() manages. Faults from add() are managed through their handles. */
-  #desired: readonly ActiveFault[] = [];
+  #managedFaults: readonly ActiveFault[] = [];
   readonly #removals = new Map<string, Timer>();
 
   constructor(context: WireContext, storage: Storage, customResources: CustomResources) {
@@ -46,7 +46,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
 
   add(id: string, fault: ApiFault): ApiFaultHandle {
     if (this.#faults.has(id)) throw new Error(`expected a new id, but the fault ${id} is active`);
-    return this.#handleOf(this.#activate({ id, fault }, undefined));
+    return this.#createHandle(this.#activate({ id, fault }, undefined));
   }
 
   observe(user: string, observer: ClientObserver): () => void {
@@ -59,21 +59,21 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 
   set(faults: readonly DesiredFault<ApiFault>[]): void {
-    for (const activeFault of this.#desired) if (!faults.some(({ id }) => id === activeFault.id)) this.#heal(activeFault);
+    for (const activeFault of this.#managedFaults) if (!faults.some(({ id }) => id === activeFault.id)) this.#heal(activeFault);
     const { log } = this.#context.telemetry;
-    this.#desired = faults.map((desired) => {
-      const existingFault = this.#faults.get(desired.id);
+    this.#managedFaults = faults.map((desiredFault) => {
+      const existingFault = this.#faults.get(desiredFault.id);
       if (existingFault !== undefined) return existingFault;
-      const isCounted = (desired.fault.skip ?? desired.fault.count) !== undefined;
+      const isCounted = (desiredFault.fault.skip ?? desiredFault.fault.count) !== undefined;
       return this.#activate(
-        desired,
-        isCounted ? new SharedCount(this.#storage.store, log, desired) : undefined,
+        desiredFault,
+        isCounted ? new SharedCount(this.#storage.store, log, desiredFault) : undefined,
       );
     });
   }
 
   list(): readonly FaultActivity[] {
-    return this.#desired.map((activeFault) => this.#handleOf(activeFault));
+    return this.#managedFaults.map((activeFault) => this.#createHandle(activeFault));
   }
 
   service(): WireService {
@@ -90,7 +90,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   interceptRequest(call: ApiCall, info: RequestInfo): FaultyRequest | undefined {
     if (!info.resource || (this.#faults.size === 0 && !this.#observers.has(call.user.name))) return undefined;
     const { world } = this.#context;
-    const dependencies = { world, faults: this.#faults, observers: this.#observers, delayed: this.#delayed };
+    const dependencies = { world, faults: this.#faults, observers: this.#observers, delayedRequests: this.#delayedRequests };
     return new FaultyRequest(dependencies, call, observedRequest(call, info));
   }
 
@@ -144,7 +144,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
     this.#removals.set(id, this.#context.world.timers.setTimeout(remove, countRetentionMs));
   }
 
-  #handleOf(activeFault: ActiveFault): ApiFaultHandle {
+  #createHandle(activeFault: ActiveFault): ApiFaultHandle {
     const kinds = () => this.#customResources.groupVersions().flatMap((groupVersion) => groupVersion.kinds);
     const isAhead = () => activeFault.staleRevision > this.#storage.cache(namespaceKind).revision;
     return {

@@ -52,9 +52,9 @@ export interface ClientObserver {
     response: ObservedResponse,
   ): Promise<'lose' | undefined> | 'lose' | undefined;
   /** Called before faults act on the event, so a fault that is added here can hold it. */
-  event?(watch: ObservedRequest, event: ObservedEvent): void;
+  onEvent?(watch: ObservedRequest, event: ObservedEvent): void;
   /** Called when the event has passed all faults and is queued for the client. */
-  delivered?(watch: ObservedRequest, event: ObservedEvent): void;
+  onDelivered?(watch: ObservedRequest, event: ObservedEvent): void;
 }
 
 /** `hits` and `warnings` are always current. */

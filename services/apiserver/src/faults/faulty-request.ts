@@ -3,7 +3,7 @@ import type { ApiEffect } from '@kubelab/chaos';
 import type { World } from '@kubelab/world';
 import { jsonForm, reply } from '../endpoints/negotiate.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
-import { discard } from '../request/gather.js';
+import { discardBody } from '../request/gather.js';
 import { readTimeoutMs } from '../request/request-timeout.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import type { ActiveFault } from './active-fault.js';
@@ -12,14 +12,14 @@ import { observedResponse } from './observed.js';
 import { selectsObject, selectsRequest } from './selection.js';
 
 /** Limit of requests that wait because of `delay`. Further ones get 429. */
-const delayedMax = 2_000;
+const delayedRequestsMax = 2_000;
 
 export interface FaultyRequestDependencies {
   readonly world: World;
   /** In the order of their injection. */
   readonly faults: ReadonlyMap<string, ActiveFault>;
   readonly observers: ReadonlyMap<string, readonly ClientObserver[]>;
-  readonly delayed: Set<FaultyRequest>;
+  readonly delayedRequests: Set<FaultyRequest>;
 }
 
 /**
@@ -42,9 +42,9 @@ export class FaultyRequest {
     for (const observer of this.#observers) observer.onRequest?.(this.request);
     for (const activeFault of this.#matching('delay'))
       if (await activeFault.match(this.#call, this.request)) await this.#delay(activeFault);
-    const failing = await this.#firstHit('fail');
-    if (failing !== undefined) throw failureOf(failing, this.request);
-    if (this.request.allowsStale) this.#stale = await this.#firstHit('staleList');
+    const failFault = await this.#findFirstHit('fail');
+    if (failFault !== undefined) throw injectedError(failFault, this.request);
+    if (this.request.allowsStale) this.#stale = await this.#findFirstHit('staleList');
     else if (this.request.resourceVersion === '') await this.#matchConsistentRead();
   }
 
@@ -77,9 +77,9 @@ export class FaultyRequest {
     for (const observer of this.#observers)
       if ((await observer.onResponse?.(this.request, observedResponse(this.#call, response))) === 'lose')
         isLost = true;
-    isLost ||= response.code < 400 && (await this.#firstHit('loseAnswer')) !== undefined;
+    isLost ||= response.code < 400 && (await this.#findFirstHit('loseAnswer')) !== undefined;
     if (!isLost) return response;
-    void discard(response.body);
+    void discardBody(response.body);
     response.upgrade?.close();
     return { ...reply(this.#call, 504, timedOut().status, jsonForm), lost: true };
   }
@@ -97,7 +97,7 @@ export class FaultyRequest {
     );
   }
 
-  async #firstHit(effect: ApiEffect): Promise<ActiveFault | undefined> {
+  async #findFirstHit(effect: ApiEffect): Promise<ActiveFault | undefined> {
     for (const activeFault of this.#matching(effect))
       if (await activeFault.match(this.#call, this.request)) return activeFault;
     return undefined;
@@ -108,13 +108,13 @@ export class FaultyRequest {
    * times out or the client disconnects first.
    */
   async #delay(activeFault: ActiveFault): Promise<void> {
-    const { world, delayed } = this.#dependencies;
+    const { world, delayedRequests } = this.#dependencies;
     const { signal, query } = this.#call;
-    if (delayed.size >= delayedMax) throw tooManyRequests(1);
+    if (delayedRequests.size >= delayedRequestsMax) throw tooManyRequests(1);
     const { delayMs = 0 } = activeFault.fault;
     const waitMs = this.request.verb === 'watch' ? delayMs : Math.min(delayMs, readTimeoutMs(query));
     const cleanups: (() => void)[] = [];
-    delayed.add(this);
+    delayedRequests.add(this);
     const mayProceed = await new Promise<boolean>((resolve) => {
       const timer = world.timers.setTimeout(() => resolve(waitMs === delayMs), waitMs);
       const leave = () => resolve(false);
@@ -126,7 +126,7 @@ export class FaultyRequest {
         activeFault.onHeal(() => resolve(true)),
       );
     });
-    delayed.delete(this);
+    delayedRequests.delete(this);
     for (const cleanup of cleanups) cleanup();
     if (!mayProceed) throw timedOut();
   }
@@ -136,7 +136,7 @@ export class FaultyRequest {
  * Returns the error of a `fail` fault. With code 409, even a creation gets the reason Conflict, as after a
  * race for a ResourceQuota. AlreadyExists would claim that the object exists.
  */
-function failureOf({ id, fault }: ActiveFault, request: ObservedRequest): ApiError {
+function injectedError({ id, fault }: ActiveFault, request: ObservedRequest): ApiError {
   if (fault.code === 409) return statusErrors.modified(request, request.name || request.generateName);
   if (fault.code === 429) return tooManyRequests(fault.retryAfterSeconds ?? 1);
   return statusErrors.internal(`injected fault ${id}`);

@@ -32,7 +32,7 @@ export class FaultyWatch implements WatchGate {
    * Faults that select only some of the watch's objects. They take effect when such an object first changes.
    */
   #armedFaults: ActiveFault[] = [];
-  #holds: ActiveFault[] = [];
+  #holdFaults: ActiveFault[] = [];
   #lagMs = 0;
   /** The number of faults whose hit decision is still waiting for the shared counter in etcd. */
   #undecided = 0;
@@ -70,7 +70,7 @@ export class FaultyWatch implements WatchGate {
     }
     const { type, stored, revision } = change;
     const event: ObservedEvent = { type, object: stored.object, revision };
-    for (const observer of observers ?? []) observer.event?.(getRequest(), event);
+    for (const observer of observers ?? []) observer.onEvent?.(getRequest(), event);
     for (const activeFault of this.#armedFaults) {
       if (!selectsObject(activeFault.fault, event.object.metadata)) continue;
       this.#disarm(activeFault);
@@ -78,7 +78,7 @@ export class FaultyWatch implements WatchGate {
     }
     this.#enqueue(stored.bytes, () => {
       outlet.send(change);
-      for (const observer of this.#options.observers() ?? []) observer.delivered?.(getRequest(), event);
+      for (const observer of this.#options.observers() ?? []) observer.onDelivered?.(getRequest(), event);
     });
   }
 
@@ -88,10 +88,10 @@ export class FaultyWatch implements WatchGate {
 
   end(finalEvent: Uint8Array | undefined): void {
     const { outlet } = this.#options;
-    if (this.#holds.length === 0) this.#enqueue(0, () => outlet.finish(finalEvent));
+    if (this.#holdFaults.length === 0) this.#enqueue(0, () => outlet.finish(finalEvent));
     // A hold with a `count` or `delayMs` ends with 410. Any other ends the watch normally, and then holds the
     // client's next watch too.
-    else if (this.#holds.every(({ fault }) => (fault.count ?? fault.delayMs) !== undefined)) this.#expire();
+    else if (this.#holdFaults.every(({ fault }) => (fault.count ?? fault.delayMs) !== undefined)) this.#expire();
     else outlet.finish(undefined);
   }
 
@@ -103,7 +103,7 @@ export class FaultyWatch implements WatchGate {
   }
 
   get #isUnaffected(): boolean {
-    return this.#holds.length + this.#lagMs + this.#undecided + this.#queue.length === 0;
+    return this.#holdFaults.length + this.#lagMs + this.#undecided + this.#queue.length === 0;
   }
 
   #disarm(activeFault: ActiveFault): void {
@@ -136,7 +136,7 @@ export class FaultyWatch implements WatchGate {
       });
       return;
     }
-    this.#holds.push(activeFault);
+    this.#holdFaults.push(activeFault);
     this.#clearQueue();
     if (delayMs !== undefined) {
       const timer = this.#options.world.timers.setTimeout(() => this.#release(activeFault), delayMs);
@@ -150,12 +150,12 @@ export class FaultyWatch implements WatchGate {
    * see changes that another fault still withholds.
    */
   #release(activeFault: ActiveFault): void {
-    this.#holds = this.#holds.filter((hold) => hold !== activeFault);
-    if (this.#holds.length === 0) this.#expire();
+    this.#holdFaults = this.#holdFaults.filter((hold) => hold !== activeFault);
+    if (this.#holdFaults.length === 0) this.#expire();
   }
 
   #enqueue(bytes: number, send: () => void): void {
-    if (this.#isClosed || this.#holds.length > 0) return;
+    if (this.#isClosed || this.#holdFaults.length > 0) return;
     this.#queue.push({ arrivedAtMs: this.#options.world.clock.monotonicMs(), bytes, send });
     this.#queuedBytes += bytes;
     if (this.#queue.length > queueMax || this.#queuedBytes > queueBytesMax) this.#expire();

@@ -82,15 +82,15 @@ function matchesRequest({ resourceRules = [], nonResourceRules = [] }: Rules, in
     : nonResourceRules.some((rule) => matchesPath(rule, info));
 }
 
-const has = (list: readonly string[], value: string) => list.includes('*') || list.includes(value);
+const includesOrWildcard = (list: readonly string[], value: string) => list.includes('*') || list.includes(value);
 
 function matchesResource(rule: ResourcePolicyRule, info: RequestInfo & { readonly resource: true }): boolean {
   const { verb, group, resourceName, subresource } = info;
-  if (!has(rule.verbs, verb) || !has(rule.apiGroups, group)) return false;
-  if (!has(rule.resources, subresource === '' ? resourceName : `${resourceName}/${subresource}`))
+  if (!includesOrWildcard(rule.verbs, verb) || !includesOrWildcard(rule.apiGroups, group)) return false;
+  if (!includesOrWildcard(rule.resources, subresource === '' ? resourceName : `${resourceName}/${subresource}`))
     return false;
   const namespace = namespaceOf(info);
-  return namespace === '' ? rule.clusterScope === true : has(rule.namespaces ?? [], namespace);
+  return namespace === '' ? rule.clusterScope === true : includesOrWildcard(rule.namespaces ?? [], namespace);
 }
 
 function matchesPath(
@@ -98,7 +98,7 @@ function matchesPath(
   { verb, path }: RequestInfo & { readonly resource: false },
 ): boolean {
   return (
-    has(verbs, verb) &&
+    includesOrWildcard(verbs, verb) &&
     nonResourceURLs.some((url) => url === path || (url.endsWith('*') && path.startsWith(url.slice(0, -1))))
   );
 }

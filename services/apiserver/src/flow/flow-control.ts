@@ -40,7 +40,7 @@ export interface FlowRequest {
   readonly signal: AbortSignal;
 }
 
-const defaults = {
+const defaultConfig = {
   schemas: flowControlObjects.flatMap(([kind, object]) =>
     kind === flowSchemaKind ? [object as FlowSchema] : [],
   ),
@@ -147,7 +147,7 @@ export class FlowControl {
   }
 
   /** Counts a stream until the returned function is called. */
-  hold(): Release {
+  trackStream(): Release {
     this.#streams += 1;
     let isHeld = true;
     return () => {
@@ -168,8 +168,8 @@ export class FlowControl {
 
   /** Applies the objects in the cache. Running and waiting requests keep their seats and queue positions. */
   #applyConfig(): void {
-    const schemas = this.#cachedOrDefault<FlowSchema>(flowSchemaKind, defaults.schemas);
-    const levels = this.#cachedOrDefault<PriorityLevelConfiguration>(priorityLevelKind, defaults.levels);
+    const schemas = this.#cachedOrDefault<FlowSchema>(flowSchemaKind, defaultConfig.schemas);
+    const levels = this.#cachedOrDefault<PriorityLevelConfiguration>(priorityLevelKind, defaultConfig.levels);
     this.#limits = limitsOf(levels, seatsTotal);
     const levelNames = new Set(levels.map(({ metadata }) => metadata.name));
     for (const name of this.#levels.keys()) if (!levelNames.has(name)) this.#levels.delete(name);

@@ -42,38 +42,38 @@ export class FlowMetrics {
   /**
    * Registers the metrics that are computed when /metrics is scraped, so that they add no work to requests.
    */
-  registerCollector(flow: FlowControl): void {
-    const gauge = (name: string, help: string, labels: readonly string[]) =>
+  registerCollector(flowControl: FlowControl): void {
+    const createGauge = (name: string, help: string, labels: readonly string[]) =>
       this.#metrics.gauge(`apiserver_flowcontrol_${name}`, help, labels);
-    const dispatched = this.#metrics.counter(
+    const dispatchedRequests = this.#metrics.counter(
       'apiserver_flowcontrol_dispatched_requests_total',
       'Requests that got seats.',
       ofFlow,
     );
-    const executing = gauge('current_executing_requests', 'Requests that have seats.', ofFlow);
-    const queuedRequests = gauge('current_inqueue_requests', 'Requests that wait in a queue.', ofFlow);
-    const seats = gauge('current_executing_seats', 'Seats in use.', ofFlow);
+    const executingRequests = createGauge('current_executing_requests', 'Requests that have seats.', ofFlow);
+    const queuedRequests = createGauge('current_inqueue_requests', 'Requests that wait in a queue.', ofFlow);
+    const seats = createGauge('current_executing_seats', 'Seats in use.', ofFlow);
     const limits = {
-      nominal: gauge('nominal_limit_seats', "The level's share of all seats.", ['priority_level']),
-      lower: gauge('lower_limit_seats', 'Seats that others cannot borrow.', ['priority_level']),
-      upper: gauge('upper_limit_seats', 'Seats with all that can be borrowed.', ['priority_level']),
-      current: gauge('current_limit_seats', 'Seats with those borrowed or lent now.', ['priority_level']),
+      nominal: createGauge('nominal_limit_seats', "The level's share of all seats.", ['priority_level']),
+      lower: createGauge('lower_limit_seats', 'Seats that others cannot borrow.', ['priority_level']),
+      upper: createGauge('upper_limit_seats', 'Seats with all that can be borrowed.', ['priority_level']),
+      current: createGauge('current_limit_seats', 'Seats with those borrowed or lent now.', ['priority_level']),
     };
     this.#metrics.onCollect(() => {
-      for (const metric of [dispatched, executing, queuedRequests, seats, ...Object.values(limits)]) metric.clear();
-      for (const { schema, level, counts } of flow.flows) {
+      for (const metric of [dispatchedRequests, executingRequests, queuedRequests, seats, ...Object.values(limits)]) metric.clear();
+      for (const { schema, level, counts } of flowControl.flows) {
         const name = schema.metadata.name;
         const labels = { priority_level: level.config.metadata.name, flow_schema: name };
-        dispatched.set(labels, counts.dispatched);
-        executing.set(labels, counts.executing);
+        dispatchedRequests.set(labels, counts.dispatched);
+        executingRequests.set(labels, counts.executing);
         seats.set(labels, counts.seats);
         queuedRequests.set(labels, level.waitingBySchema().get(name) ?? 0);
       }
-      for (const [name, level] of flow.levels) {
+      for (const [name, level] of flowControl.levels) {
         const labels = { priority_level: name };
         if (level.isExempt) continue;
         limits.current.set(labels, level.limit);
-        const { nominal, lower, upper } = flow.limitsOf(name);
+        const { nominal, lower, upper } = flowControl.limitsOf(name);
         limits.nominal.set(labels, nominal);
         limits.lower.set(labels, lower);
         limits.upper.set(labels, upper);

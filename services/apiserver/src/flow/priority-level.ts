@@ -1,6 +1,6 @@
 import { type PriorityLevelConfiguration, statusErrors } from '@kubelab/api';
 import type { Timer, World } from '@kubelab/world';
-import { dealtQueues } from './shuffle-sharding.js';
+import { dealHand } from './shuffle-sharding.js';
 
 /**
  * A request waits at most this long for a seat: a quarter of the time that a request
@@ -8,7 +8,7 @@ import { dealtQueues } from './shuffle-sharding.js';
  */
 const waitMsMax = 15_000;
 /** The expected duration of a request, until it is known. */
-const expectedMs = 3;
+const estimatedMs = 3;
 /** The minimum duration charged per request, so that queues take turns even with very short requests. */
 const chargedMsMin = 1;
 
@@ -33,7 +33,7 @@ interface QueuedRequest {
 /** One of the level's queues. Shuffle sharding assigns each flow to several queues. */
 interface Queue {
   waitingRequests: QueuedRequest[];
-  executing: number;
+  executingCount: number;
   /** Seat milliseconds that the queue has used. The queue that has used least is next. */
   used: number;
 }
@@ -62,7 +62,7 @@ export class PriorityLevel {
   readonly #queues = new Map<number, Queue>();
   /** `used` of the queue that was served last. A queue that was idle starts there. */
   #virtualTime = 0;
-  #executing = 0;
+  #executingSeats = 0;
   #waitingSeats = 0;
 
   constructor(world: World, config: PriorityLevelConfiguration, observer: LevelObserver) {
@@ -76,11 +76,11 @@ export class PriorityLevel {
   }
 
   get executingSeats(): number {
-    return this.#executing;
+    return this.#executingSeats;
   }
 
   get demandedSeats(): number {
-    return this.#executing + this.#waitingSeats;
+    return this.#executingSeats + this.#waitingSeats;
   }
 
   /** The number of waiting requests by their FlowSchema. */
@@ -106,25 +106,25 @@ export class PriorityLevel {
 
   /** A request that needs more seats than there are runs alone. */
   #fits(seats: number): boolean {
-    return this.isExempt || this.#executing + seats <= this.limit || this.#executing === 0;
+    return this.isExempt || this.#executingSeats + seats <= this.limit || this.#executingSeats === 0;
   }
 
   #take(seats: number, queue: Queue | undefined): Release {
-    this.#executing += seats;
+    this.#executingSeats += seats;
     const startedMs = queue === undefined ? 0 : this.#world.clock.monotonicMs();
     if (queue !== undefined) {
-      queue.executing += 1;
-      queue.used += seats * expectedMs;
+      queue.executingCount += 1;
+      queue.used += seats * estimatedMs;
     }
     let isHeld = true;
     return () => {
       if (!isHeld) return;
       isHeld = false;
-      this.#executing -= seats;
+      this.#executingSeats -= seats;
       if (queue !== undefined) {
-        queue.executing -= 1;
+        queue.executingCount -= 1;
         const tookMs = Math.max(chargedMsMin, this.#world.clock.monotonicMs() - startedMs);
-        queue.used += seats * (tookMs - expectedMs);
+        queue.used += seats * (tookMs - estimatedMs);
       }
       if (this.#waitingSeats > 0) this.dispatch();
     };
@@ -137,7 +137,7 @@ export class PriorityLevel {
     const { type, queuing } = this.config.spec?.limited?.limitResponse ?? {};
     if (type !== 'Queue') throw this.#rejectionError(schema, 'concurrency-limit');
     const { queues = 64, handSize = 8, queueLengthLimit = 50 } = queuing ?? {};
-    const queue = this.#shortest(dealtQueues(schema, distinguisher(), queues, handSize));
+    const queue = this.#shortest(dealHand(schema, distinguisher(), queues, handSize));
     if (queue.waitingRequests.length >= queueLengthLimit) throw this.#rejectionError(schema, 'queue-full');
     const queuedAtMs = this.#world.clock.monotonicMs();
     return new Promise((resolve, reject) => {
@@ -167,12 +167,12 @@ export class PriorityLevel {
     });
   }
 
-  #shortest(hand: readonly number[]): Queue {
+  #shortest(queueIndexes: readonly number[]): Queue {
     let shortestQueue: Queue | undefined;
-    for (const index of hand) {
-      const queue = this.#queues.get(index) ?? { waitingRequests: [], executing: 0, used: this.#virtualTime };
+    for (const index of queueIndexes) {
+      const queue = this.#queues.get(index) ?? { waitingRequests: [], executingCount: 0, used: this.#virtualTime };
       this.#queues.set(index, queue);
-      const load = (candidate: Queue) => candidate.waitingRequests.length + candidate.executing;
+      const load = (candidate: Queue) => candidate.waitingRequests.length + candidate.executingCount;
       if (shortestQueue === undefined || load(queue) < load(shortestQueue)) shortestQueue = queue;
     }
     if (shortestQueue === undefined) throw new Error('a hand has at least one queue');
@@ -192,7 +192,7 @@ export class PriorityLevel {
     for (;;) {
       let nextQueue: Queue | undefined;
       for (const [index, queue] of this.#queues) {
-        if (queue.waitingRequests.length + queue.executing === 0) this.#queues.delete(index);
+        if (queue.waitingRequests.length + queue.executingCount === 0) this.#queues.delete(index);
         else if (queue.waitingRequests.length > 0 && (nextQueue === undefined || queue.used < nextQueue.used)) nextQueue = queue;
       }
       const [nextRequest] = nextQueue?.waitingRequests ?? [];

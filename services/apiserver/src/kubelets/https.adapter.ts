@@ -101,19 +101,19 @@ export class KubeletHttps {
         limitMs,
       );
     const connectTimer = limit(connectTimeoutMs, 'connection');
-    const deadline = limit(deadlineMs, 'answer');
+    const deadlineTimer = limit(deadlineMs, 'answer');
     this.#sockets.add(socket);
     socket.on('error', () => socket.destroy());
     socket.once('close', () => {
       connectTimer.cancel();
-      deadline.cancel();
+      deadlineTimer.cancel();
       this.#sockets.delete(socket);
     });
     await once(socket, 'secureConnect');
     connectTimer.cancel();
     socket.setKeepAlive(true, keepAliveMs);
     this.#requireKubelet(socket);
-    return { socket, keep: () => deadline.cancel() };
+    return { socket, keep: () => deadlineTimer.cancel() };
   }
 
   /**

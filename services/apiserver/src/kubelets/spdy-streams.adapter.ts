@@ -51,12 +51,12 @@ export function portStream(transport: Promise<ByteTransport>, port: number): Wir
   return new SessionStream(transport, async (connection) => {
     const open = (streamtype: string) =>
       connection.open(new Map(Object.entries({ streamtype, port: String(port), requestid: '0' })));
-    const error = await open('error');
-    await error.end();
+    const errorStream = await open('error');
+    await errorStream.end();
     const dataStream = await open('data');
     const received = async function* (): AsyncGenerator<Message> {
       for await (const payload of dataStream.data) yield { head: null, payload };
-      const errorText = await readErrorStream(error);
+      const errorText = await readErrorStream(errorStream);
       if (errorText.length > 0) throw new WireError('unavailable', new TextDecoder().decode(errorText));
     };
     return { received: received(), send: ({ payload }) => dataStream.write(payload), end: () => dataStream.end() };

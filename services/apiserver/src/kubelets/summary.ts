@@ -9,24 +9,24 @@ const windowMs = 10_000;
  * format of kubelab's kubelet. The report uses `nodeName`, and ignores the node name in the summary.
  */
 export function usageOfSummary(nodeName: string, summaryJson: string): object {
-  const { node, pods } = fieldsOf(parsed(summaryJson));
-  const timeMs = Date.parse(String(fieldsOf(fieldsOf(node).cpu).time));
+  const { node, pods } = asObject(parsed(summaryJson));
+  const timeMs = Date.parse(String(asObject(asObject(node).cpu).time));
   if (Number.isNaN(timeMs)) throw new WireError('unavailable', 'the kubelet has not measured its node yet');
   return {
     timeMs,
     windowMs,
     nodes: [usageOf(nodeName, node)],
     pods: listOf(pods).map(({ podRef, containers }) => ({
-      namespace: fieldsOf(podRef).namespace,
-      name: fieldsOf(podRef).name,
+      namespace: asObject(podRef).namespace,
+      name: asObject(podRef).name,
       containers: listOf(containers).map((container) => usageOf(container.name, container)),
     })),
   };
 }
 
 function usageOf(name: unknown, stats: unknown) {
-  const { cpu, memory } = fieldsOf(stats);
-  return { name, cpuNanoCores: fieldsOf(cpu).usageNanoCores, memoryBytes: fieldsOf(memory).workingSetBytes };
+  const { cpu, memory } = asObject(stats);
+  return { name, cpuNanoCores: asObject(cpu).usageNanoCores, memoryBytes: asObject(memory).workingSetBytes };
 }
 
 function parsed(summaryJson: string): unknown {
@@ -37,5 +37,5 @@ function parsed(summaryJson: string): unknown {
   }
 }
 
-const fieldsOf = (value: unknown): Record<string, unknown> => (isObject(value) ? value : {});
-const listOf = (value: unknown) => (Array.isArray(value) ? value.map(fieldsOf) : []);
+const asObject = (value: unknown): Record<string, unknown> => (isObject(value) ? value : {});
+const listOf = (value: unknown) => (Array.isArray(value) ? value.map(asObject) : []);

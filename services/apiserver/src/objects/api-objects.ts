@@ -19,7 +19,7 @@ import { noCompanions, RacedError, type Storage, type WriteOptions } from '../st
 import { simulateStorage, isReadAsStored } from '../storage/stored-form.js';
 import type { Aspect } from './aspects.js';
 import { canBeRemoved, isAlreadyTerminating, planDeletion } from './deletion.js';
-import { dropRepeatedOwners } from './identity.js';
+import { dedupeOwnerReferences } from './identity.js';
 import { withVersions } from './owned-versions.js';
 import { decodePatched, type Patch, patched } from './patches.js';
 import {
@@ -85,9 +85,9 @@ export class ApiObjects {
     options: Tracking = {},
   ): Promise<KubeObject> {
     const { resourceVersion = '' } = sent.metadata;
-    const generated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
+    const isNameGenerated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
     for (let attempt = 1; ; attempt += 1) {
-      const object = await this.#preparation.forCreate(scope, { kind, namespace }, deepClone(sent), options);
+      const object = await this.#preparation.prepareCreate(scope, { kind, namespace }, deepClone(sent), options);
       if (!scope.dryRun) checkNoResourceVersion(resourceVersion);
       else if (resourceVersion !== '') object.metadata.resourceVersion = resourceVersion;
       try {
@@ -102,7 +102,7 @@ export class ApiObjects {
           continue;
         }
         if (taken === undefined) throw statusErrors.tooManyRequests(contentionMessage, 1);
-        if (!generated || attempt >= generateNameTries) throw alreadyExistsError(kind, object, taken);
+        if (!isNameGenerated || attempt >= generateNameTries) throw alreadyExistsError(kind, object, taken);
       }
     }
   }
@@ -136,7 +136,7 @@ export class ApiObjects {
         checkVersionRequired(ref, sent);
         checkPreconditions(ref, old, { uid: sent.metadata.uid, resourceVersion: expectedVersion });
         const newObject = deepClone(sent);
-        dropRepeatedOwners(scope, newObject);
+        dedupeOwnerReferences(scope, newObject);
         return newObject;
       });
       return { object, created: false };
@@ -245,7 +245,7 @@ export class ApiObjects {
       const isOutdated = async () => cachedObject !== undefined && !isSameRevision(old, await this.get(ref));
       let attributes: Attributes;
       try {
-        attributes = await this.#preparation.forUpdate(scope, kind, aspect, old, {
+        attributes = await this.#preparation.prepareUpdate(scope, kind, aspect, old, {
           change,
           attempt,
           ...options,
@@ -258,7 +258,7 @@ export class ApiObjects {
       const newObject = attributes.object;
       const isSame = deepEqual(newObject, old);
       const isPlain = isReadAsStored(kind);
-      if (isSame && ((isPlain && cachedObject === undefined) || (await this.storage.holds(kind, old)))) return old;
+      if (isSame && ((isPlain && cachedObject === undefined) || (await this.storage.isWriteNoOp(kind, old)))) return old;
       cachedObject = undefined;
       // The cached object was outdated, so try again with the object from the store.
       if (isSame && isPlain) continue;
@@ -300,7 +300,7 @@ export class ApiObjects {
     scope: RequestScope,
     ref: ObjectRef,
     options: DeleteOptions,
-  ): Promise<{ object: KubeObject; gone: boolean }> {
+  ): Promise<{ object: KubeObject; isRemoved: boolean }> {
     const { kind } = ref;
     const strategy = this.#strategyOf(kind);
     // As in Kubernetes, deletecollection skips this check.
@@ -310,19 +310,19 @@ export class ApiObjects {
     for (let attempt = 1; ; attempt += 1) {
       const old = await this.get(ref);
       checkDeletePreconditions(ref, old, options);
-      if (isAlreadyTerminating(old, options)) return { object: old, gone: false };
+      if (isAlreadyTerminating(old, options)) return { object: old, isRemoved: false };
       const operation = 'DELETE';
       await this.#admission.validate({ scope, operation, kind, subresource: '', object: old, old, options });
       const { next: newObject, stays } = planDeletion(scope, strategy, old, options);
-      if (scope.dryRun || (stays && deepEqual(newObject, old))) return { object: newObject, gone: !stays };
+      if (scope.dryRun || (stays && deepEqual(newObject, old))) return { object: newObject, isRemoved: !stays };
       try {
-        if (stays) return { object: await this.storage.replace(kind, old, newObject, { scope }), gone: false };
+        if (stays) return { object: await this.storage.replace(kind, old, newObject, { scope }), isRemoved: false };
         const companions = (await strategy.companions?.(old, undefined)) ?? noCompanions;
         const revision = await this.storage.remove(kind, old, { scope, companions });
         const finalState = strategy.decideDelete === undefined ? old : newObject;
         return {
           object: { ...finalState, metadata: { ...finalState.metadata, resourceVersion: String(revision) } },
-          gone: true,
+          isRemoved: true,
         };
       } catch (error) {
         if (!(error instanceof RacedError)) throw error;

@@ -94,14 +94,14 @@ export const defaultStorageClass: DesiredObjects = [
   ],
 ];
 
-const flowcontrol = 'flowcontrol.apiserver.k8s.io';
+const flowControlGroup = 'flowcontrol.apiserver.k8s.io';
 const annotations = { 'apf.kubernetes.io/autoupdate-spec': 'true' };
 
 function level(name: string, spec: object): readonly [KindInfo, KubeObject] {
   const kind = 'PriorityLevelConfiguration';
   return [
     priorityLevelKind,
-    { apiVersion: `${flowcontrol}/v1`, kind, metadata: { name, annotations }, spec },
+    { apiVersion: `${flowControlGroup}/v1`, kind, metadata: { name, annotations }, spec },
   ];
 }
 
@@ -123,9 +123,9 @@ function limited(name: string, shares: number, lendable: number, queues?: Queues
 const user = (name: string) => ({ kind: 'User', user: { name } });
 const groupSubject = (name: string) => ({ kind: 'Group', group: { name } });
 const systemAccounts = { kind: 'ServiceAccount', serviceAccount: { namespace: 'kube-system', name: '*' } };
-const everybody = [groupSubject('system:unauthenticated'), groupSubject('system:authenticated')];
+const allUsers = [groupSubject('system:unauthenticated'), groupSubject('system:authenticated')];
 const wildcard = ['*'];
-const everything = {
+const allRequests = {
   resourceRules: [{ verbs: wildcard, apiGroups: wildcard, resources: wildcard, clusterScope: true, namespaces: wildcard }],
   nonResourceRules: [{ verbs: wildcard, nonResourceURLs: wildcard }],
 };
@@ -151,13 +151,13 @@ const nodeHeartbeats = {
     { verbs: wildcard, apiGroups: ['coordination.k8s.io'], resources: ['leases'], namespaces: wildcard },
   ],
 };
-const endpoints = {
+const endpointRules = {
   resourceRules: [
     { verbs: ['get', 'create', 'update'], apiGroups: [''], resources: ['endpoints'], namespaces: wildcard },
   ],
 };
 
-interface Flow {
+interface FlowSchemaOptions {
   readonly name: string;
   readonly level: string;
   readonly precedence: number;
@@ -166,18 +166,18 @@ interface Flow {
   readonly rules: object;
 }
 
-function flow({
+function flowSchema({
   name,
   level: priority,
   precedence,
   distinguisher,
   subjects,
   rules,
-}: Flow): readonly [KindInfo, KubeObject] {
+}: FlowSchemaOptions): readonly [KindInfo, KubeObject] {
   return [
     flowSchemaKind,
     {
-      apiVersion: `${flowcontrol}/v1`,
+      apiVersion: `${flowControlGroup}/v1`,
       kind: 'FlowSchema',
       metadata: { name, annotations },
       spec: {
@@ -193,7 +193,7 @@ function flow({
 const manyQueues: Queues = { queues: 128, handSize: 6 };
 const controllerManager = user('system:kube-controller-manager');
 const scheduler = user('system:kube-scheduler');
-const health = { nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/healthz', '/readyz', '/livez'] }] };
+const healthRules = { nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/healthz', '/readyz', '/livez'] }] };
 
 /** Kubernetes' mandatory and suggested objects of API priority and fairness, and one for hollow nodes. */
 export const flowControlObjects: DesiredObjects = [
@@ -205,15 +205,15 @@ export const flowControlObjects: DesiredObjects = [
   limited('workload-high', 40, 50, manyQueues),
   limited('workload-low', 100, 90, manyQueues),
   limited('global-default', 20, 50, manyQueues),
-  flow({
+  flowSchema({
     name: 'exempt',
     level: 'exempt',
     precedence: 1,
     subjects: [groupSubject('system:masters')],
-    rules: everything,
+    rules: allRequests,
   }),
-  flow({ name: 'probes', level: 'exempt', precedence: 2, subjects: everybody, rules: health }),
-  flow({
+  flowSchema({ name: 'probes', level: 'exempt', precedence: 2, subjects: allUsers, rules: healthRules }),
+  flowSchema({
     name: 'system-leader-election',
     level: 'leader-election',
     precedence: 100,
@@ -221,15 +221,15 @@ export const flowControlObjects: DesiredObjects = [
     subjects: [controllerManager, scheduler, systemAccounts],
     rules: leases,
   }),
-  flow({
+  flowSchema({
     name: 'endpoint-controller',
     level: 'workload-high',
     precedence: 150,
     distinguisher: 'ByUser',
     subjects: [controllerManager],
-    rules: endpoints,
+    rules: endpointRules,
   }),
-  flow({
+  flowSchema({
     name: 'workload-leader-election',
     level: 'leader-election',
     precedence: 200,
@@ -237,7 +237,7 @@ export const flowControlObjects: DesiredObjects = [
     subjects: [systemAccounts],
     rules: leases,
   }),
-  flow({
+  flowSchema({
     name: 'system-node-high',
     level: 'node-high',
     precedence: 400,
@@ -246,68 +246,68 @@ export const flowControlObjects: DesiredObjects = [
     rules: nodeHeartbeats,
   }),
   // One hollow kubelet serves many nodes, and has its own group.
-  flow({
+  flowSchema({
     name: 'kubelab-hollow-nodes',
     level: 'node-high',
     precedence: 450,
     distinguisher: 'ByUser',
     subjects: [groupSubject('kubelab:hollow-nodes')],
-    rules: everything,
+    rules: allRequests,
   }),
-  flow({
+  flowSchema({
     name: 'system-nodes',
     level: 'system',
     precedence: 500,
     distinguisher: 'ByUser',
     subjects: [groupSubject('system:nodes')],
-    rules: everything,
+    rules: allRequests,
   }),
-  flow({
+  flowSchema({
     name: 'kube-controller-manager',
     level: 'workload-high',
     precedence: 800,
     distinguisher: 'ByNamespace',
     subjects: [controllerManager],
-    rules: everything,
+    rules: allRequests,
   }),
-  flow({
+  flowSchema({
     name: 'kube-scheduler',
     level: 'workload-high',
     precedence: 800,
     distinguisher: 'ByNamespace',
     subjects: [scheduler],
-    rules: everything,
+    rules: allRequests,
   }),
-  flow({
+  flowSchema({
     name: 'kube-system-service-accounts',
     level: 'workload-high',
     precedence: 900,
     distinguisher: 'ByNamespace',
     subjects: [systemAccounts],
-    rules: everything,
+    rules: allRequests,
   }),
-  flow({
+  flowSchema({
     name: 'service-accounts',
     level: 'workload-low',
     precedence: 9_000,
     distinguisher: 'ByUser',
     subjects: [groupSubject('system:serviceaccounts')],
-    rules: everything,
+    rules: allRequests,
   }),
-  flow({
+  flowSchema({
     name: 'global-default',
     level: 'global-default',
     precedence: 9_900,
     distinguisher: 'ByUser',
-    subjects: everybody,
-    rules: everything,
+    subjects: allUsers,
+    rules: allRequests,
   }),
-  flow({
+  flowSchema({
     name: 'catch-all',
     level: 'catch-all',
     precedence: 10_000,
     distinguisher: 'ByUser',
-    subjects: everybody,
-    rules: everything,
+    subjects: allUsers,
+    rules: allRequests,
   }),
 ];

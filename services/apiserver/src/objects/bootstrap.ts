@@ -92,7 +92,7 @@ export class Bootstrap {
   #storeResponds = false;
   #initializedStore = false;
   #pending: Promise<void> | undefined;
-  #endPending: () => void = () => undefined;
+  #endReadyWait: () => void = () => undefined;
   #refuse: (error: Error) => void = () => undefined;
   /** Resolves if a newer kubelab or Kubernetes has written to the store, so this server must stop writing. */
   readonly incompatibleStore = new Promise<Error>((resolve) => {
@@ -125,32 +125,32 @@ export class Bootstrap {
 
   start(): void {
     this.#pending = new Promise((resolve) => {
-      this.#endPending = () => {
+      this.#endReadyWait = () => {
         this.#pending = undefined;
         resolve();
       };
     });
-    this.#timers.push(this.#dependencies.world.timers.setTimeout(this.#endPending, rolesWaitMs));
+    this.#timers.push(this.#dependencies.world.timers.setTimeout(this.#endReadyWait, rolesWaitMs));
     void this.#initialize();
-    this.#every(heartbeatMs, () => this.#instances.heartbeat().then(() => this.#restore()));
-    this.#every(pruneEveryMs, () => this.#pruneEvents());
+    this.#runEvery(heartbeatMs, () => this.#instances.heartbeat().then(() => this.#restore()));
+    this.#runEvery(pruneEveryMs, () => this.#pruneEvents());
     const { world, apiObjects, compactionIntervalMs } = this.#dependencies;
     if (compactionIntervalMs > 0) {
       const compactor = new Compactor(world, apiObjects.storage, compactionIntervalMs);
-      this.#every(compactor.checkEveryMs, () => compactor.compactIfDue());
+      this.#runEvery(compactor.checkEveryMs, () => compactor.compactIfDue());
     }
   }
 
   async stop(): Promise<void> {
     this.#stopped = true;
     for (const timer of this.#timers) timer.cancel();
-    this.#endPending();
+    this.#endReadyWait();
     // Announce the exit, so that other instances remove this apiserver's endpoint now instead of after its
     // timeout.
     await this.#runLoggingErrors('leave', () => this.#instances.leave());
   }
 
-  #every(periodMs: number, work: () => Promise<void>): void {
+  #runEvery(periodMs: number, work: () => Promise<void>): void {
     let isRunning = false;
     const tick = () => {
       if (isRunning || !this.#isReady) return;
@@ -196,7 +196,7 @@ export class Bootstrap {
     while (!this.#stopped && !(await this.#runLoggingErrors('bootstrap', () => this.#createSystemObjects())))
       await timers.sleep(200);
     this.#isReady = true;
-    this.#endPending();
+    this.#endReadyWait();
     await this.#runLoggingErrors('instances', () => this.#instances.heartbeat());
     this.#dependencies.onCreated();
     while (
@@ -257,7 +257,7 @@ export class Bootstrap {
     ]);
     await this.#systemObjects.ensure(serviceKind, this.#buildKubernetesService());
     const { storage } = this.#dependencies.apiObjects;
-    await Promise.all([namespaceKind, ...roles.map(([kind]) => kind)].map((kind) => storage.fresh(kind)));
+    await Promise.all([namespaceKind, ...roles.map(([kind]) => kind)].map((kind) => storage.consistentCache(kind)));
   }
 
   #buildKubernetesService(): KubeObject {

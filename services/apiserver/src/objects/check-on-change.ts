@@ -8,7 +8,7 @@ import type { Storage } from '../storage/storage.js';
 /** The delay before a check. Objects that belong together are often created together, in any order. */
 const settleMs = 200;
 /** The only key of the queue: each change leads to a check of all objects. */
-const everything = 'all';
+const queueKey = 'all';
 
 export interface CheckDependencies {
   readonly world: World;
@@ -54,7 +54,7 @@ export class CheckOnChange {
     const { kinds, name, run } = this.#check;
     const caches = kinds.map((kind) => storage.cache(kind));
     this.#stops = caches.map((cache) =>
-      followCache(world, cache, () => this.#queue.addAfter(everything, settleMs)),
+      followCache(world, cache, () => this.#queue.addAfter(queueKey, settleMs)),
     );
     const work = async () => {
       // Skipping is safe: a cache that is still loading queues another check when it finishes.

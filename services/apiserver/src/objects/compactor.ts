@@ -20,7 +20,7 @@ const earlyIntervalMs = 60_000;
 const checkEveryMsMin = 100;
 const compactionKey = bytesOf(`${internalPrefix}/compaction`);
 
-type History = Pick<Storage, 'store' | 'writtenBytes' | 'forgetHistory'>;
+type CompactableStorage = Pick<Storage, 'store' | 'writtenBytes' | 'forgetHistory'>;
 
 interface Checkpoint {
   readonly atMs: number;
@@ -36,14 +36,14 @@ interface Checkpoint {
  */
 export class Compactor {
   readonly #world: Pick<World, 'clock'>;
-  readonly #storage: History;
+  readonly #storage: CompactableStorage;
   readonly #intervalMs: number;
   /** The previous round. The next round compacts to its revision. */
   #lastRound: Checkpoint;
   /** The part of `writtenBytes` that is compacted. */
   #compactedBytes = 0;
 
-  constructor(world: Pick<World, 'clock'>, storage: History, intervalMs: number) {
+  constructor(world: Pick<World, 'clock'>, storage: CompactableStorage, intervalMs: number) {
     this.#world = world;
     this.#storage = storage;
     this.#intervalMs = intervalMs;

@@ -39,21 +39,21 @@ export function isNewGeneration(
   { next, old }: { readonly next: KubeObject; readonly old: KubeObject },
 ): boolean {
   if (!kind.hasGeneration || subresource === 'binding' || kind.group === 'scheduling.k8s.io') return false;
-  const desiredState = ({ metadata, status, ...rest }: KubeObject) => {
+  const desiredStateOf = ({ metadata, status, ...rest }: KubeObject) => {
     if (kind.custom !== undefined && !kind.hasStatus) return [rest, status];
     // A Deployment's annotations count too, because its controller copies them to the ReplicaSet.
     if (kind === deploymentKind && subresource === '')
       return [rest, { ...metadata.annotations, [traceAnnotation]: undefined }];
     return kind === endpointSliceKind ? [rest, { ...metadata.labels }] : rest;
   };
-  return !deepEqual(desiredState(next), desiredState(old));
+  return !deepEqual(desiredStateOf(next), desiredStateOf(old));
 }
 
 /**
  * Kinds whose generation Kubernetes derives from an exact comparison of Go values, mapped to the field that
  * is compared.
  */
-const exactlyCompared = new Map([
+const exactlyComparedFields = new Map([
   ['NetworkPolicy', 'spec'],
   ['MutatingWebhookConfiguration', 'webhooks'],
   ['ValidatingWebhookConfiguration', 'webhooks'],
@@ -63,15 +63,15 @@ const exactlyCompared = new Map([
  * Whether a sent object has an empty list or map that counts as a change. Such values are not stored, so
  * each write of `ingress: []` gives a NetworkPolicy a new generation.
  */
-export function differsByEmptiness(kind: KindInfo, sent: KubeObject): boolean {
-  const field = kind.custom === undefined ? exactlyCompared.get(kind.kind) : undefined;
-  return field !== undefined && hasEmpty(field, sent[field]);
+export function hasSignificantEmptyField(kind: KindInfo, sent: KubeObject): boolean {
+  const field = kind.custom === undefined ? exactlyComparedFields.get(kind.kind) : undefined;
+  return field !== undefined && hasEmptyCollection(field, sent[field]);
 }
 
-function hasEmpty(name: string, value: unknown): boolean {
+function hasEmptyCollection(name: string, value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false;
   const members = Object.entries(value);
-  if (members.length > 0) return members.some(([memberName, member]) => hasEmpty(memberName, member));
+  if (members.length > 0) return members.some(([memberName, member]) => hasEmptyCollection(memberName, member));
   // A default replaces an empty `policyTypes`.
   return Array.isArray(value) ? name !== 'policyTypes' : name === 'matchLabels';
 }

@@ -30,11 +30,11 @@ export function planDeletion(
   old: KubeObject,
   options: DeleteOptions,
 ): { readonly next: KubeObject; readonly stays: boolean } {
-  const { graceSeconds = 0, held = false } = strategy.decideDelete?.(old, options.gracePeriodSeconds) ?? {};
+  const { graceSeconds = 0, isRemovalBlocked = false } = strategy.decideDelete?.(old, options.gracePeriodSeconds) ?? {};
   const next = withDeletionTime(scope, old, graceSeconds);
   const { metadata } = next;
   // Namespaces and CRDs are only marked, and have no grace period.
-  if (held)
+  if (isRemovalBlocked)
     Object.assign(metadata, { generation: old.metadata.generation, deletionGracePeriodSeconds: undefined });
   const policy = ignoresPolicy.has(`${old.apiVersion} ${old.kind}`)
     ? 'Background'
@@ -43,7 +43,7 @@ export function planDeletion(
   if (finalizers.length > 0) metadata.finalizers = finalizers;
   else delete metadata.finalizers;
   if (old.metadata.deletionTimestamp === undefined) strategy.markDeleted?.(next);
-  return { next, stays: held || (metadata.deletionGracePeriodSeconds ?? 0) > 0 || finalizers.length > 0 };
+  return { next, stays: isRemovalBlocked || (metadata.deletionGracePeriodSeconds ?? 0) > 0 || finalizers.length > 0 };
 }
 
 /** The request's propagation policy overrides the object's finalizers, and those override the default. */
@@ -71,9 +71,9 @@ function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: nu
     const { deletionTimestamp } = metadata;
     const graceStartedAtMs =
       deletionTimestamp === undefined ? nowMs : Date.parse(deletionTimestamp) - (previousGrace ?? 0) * 1000;
-    const endMs = graceStartedAtMs + graceSeconds * 1000;
-    metadata.deletionTimestamp = timestamp(Math.max(endMs, nowMs));
-    metadata.deletionGracePeriodSeconds = endMs < nowMs ? Math.min(graceSeconds, 1) : graceSeconds;
+    const graceEndsAtMs = graceStartedAtMs + graceSeconds * 1000;
+    metadata.deletionTimestamp = timestamp(Math.max(graceEndsAtMs, nowMs));
+    metadata.deletionGracePeriodSeconds = graceEndsAtMs < nowMs ? Math.min(graceSeconds, 1) : graceSeconds;
     if (metadata.generation !== undefined && old.metadata.deletionTimestamp === undefined)
       metadata.generation += 1;
   }
@@ -88,12 +88,12 @@ export function canBeRemoved(object: KubeObject): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds, finalizers } = object.metadata;
   if (deletionTimestamp === undefined || (finalizers ?? []).length > 0) return false;
   const spec = isObject(object.spec) ? object.spec : {};
-  const held =
+  const hasSpecFinalizers =
     object.kind === 'Namespace' &&
     object.apiVersion === 'v1' &&
     Array.isArray(spec.finalizers) &&
     spec.finalizers.length > 0;
-  return !held && (deletionGracePeriodSeconds ?? 0) === 0;
+  return !hasSpecFinalizers && (deletionGracePeriodSeconds ?? 0) === 0;
 }
 
 /** No finalizers can be added to an object that is being deleted. */

@@ -1,7 +1,7 @@
 // Manages the metadata fields that only the server may set, such as uid, generation and the timestamps.
 
 import {
-  equalityText,
+  canonicalKey,
   type FieldError,
   fieldErrors,
   generateName,
@@ -26,17 +26,17 @@ export function identityErrors({ metadata }: KubeObject, { metadata: old }: Kube
     .map((name) => fieldErrors.invalid(`metadata.${name}`, metadata[name], 'field is immutable'));
 }
 
-export function dropRepeatedOwners(
+export function dedupeOwnerReferences(
   scope: Pick<RequestScope, 'warn'>,
   { metadata }: KubeObject,
   when = '',
 ): void {
   const { ownerReferences: owners = [] } = metadata;
   if (owners.length < 2) return;
-  const distinct = new Set(new Map(owners.map((owner) => [equalityText(owner), owner])).values());
-  if (distinct.size === owners.length) return;
-  metadata.ownerReferences = [...distinct];
-  const repeated = owners.filter((owner) => !distinct.has(owner)).map(({ uid }) => uid);
+  const uniqueOwners = new Set(new Map(owners.map((owner) => [canonicalKey(owner), owner])).values());
+  if (uniqueOwners.size === owners.length) return;
+  metadata.ownerReferences = [...uniqueOwners];
+  const repeated = owners.filter((owner) => !uniqueOwners.has(owner)).map(({ uid }) => uid);
   scope.warn(
     `.metadata.ownerReferences contains duplicate entries${when}; API server dedups owner references in 1.20+, ` +
       `and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${repeated.join(', ')}`,

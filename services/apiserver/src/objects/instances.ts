@@ -108,10 +108,10 @@ export class Instances {
       .cache(endpointSliceKind)
       .all()
       .map((stored) => stored.object.metadata);
-    const dead = slices.filter(
+    const staleSlices = slices.filter(
       ({ namespace, name }) => namespace === 'default' && /^kubernetes-\d+$/.test(name) && !liveNames.has(name),
     );
-    for (const { name } of dead)
+    for (const { name } of staleSlices)
       await this.#systemObjects.delete({ kind: endpointSliceKind, namespace: 'default', name });
   }
 }

@@ -15,12 +15,12 @@ import type { Admission } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
 import type { RequestScope } from '../request/scope.js';
 import type { Aspect } from './aspects.js';
-import { differsByEmptiness, isNewGeneration, isUnchanged, shareEqual } from './comparison.js';
+import { hasSignificantEmptyField, isNewGeneration, isUnchanged, shareEqual } from './comparison.js';
 import { finalizerErrors } from './deletion.js';
 import {
   assignIdentity,
   clearIdentity,
-  dropRepeatedOwners,
+  dedupeOwnerReferences,
   identityErrors,
   keepIdentity,
 } from './identity.js';
@@ -52,14 +52,14 @@ export class Preparation {
   }
 
   /** Returns the object that will be stored: with metadata and defaults, after admission and validation. */
-  async forCreate(
+  async prepareCreate(
     scope: RequestScope,
     { kind, namespace }: Omit<ObjectRef, 'name'>,
     object: KubeObject,
     { tracked }: Tracking,
   ): Promise<KubeObject> {
     clearIdentity(kind, namespace, object);
-    dropRepeatedOwners(scope, object);
+    dedupeOwnerReferences(scope, object);
     const dropsStatus = kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true;
     if (dropsStatus && kind.custom === undefined) delete object.status;
     applyDefaults(kind, object, { keepsNulls: tracked });
@@ -88,7 +88,7 @@ export class Preparation {
   }
 
   /** Returns the changed object that will replace `old`, after admission and validation. */
-  async forUpdate(
+  async prepareUpdate(
     scope: RequestScope,
     kind: KindInfo,
     aspect: Aspect,
@@ -101,7 +101,7 @@ export class Preparation {
   ): Promise<Attributes> {
     const sent = await options.change(old);
     if (kind.custom !== undefined) applyDefaults(kind, sent, { keepsNulls: options.tracked });
-    const hasEmptyCollection = aspect.subresource === '' && differsByEmptiness(kind, sent);
+    const hasEmptyCollection = aspect.subresource === '' && hasSignificantEmptyField(kind, sent);
     let next = aspect.merge(kind, old, sent);
     let metadataErrors = identityErrors(next, old);
     keepIdentity(kind, next, old);
@@ -150,15 +150,15 @@ export class Preparation {
     const { scope, object } = attributes;
     const { managedFields } = object.metadata;
     await this.#admission.admit(attributes);
-    const fault = managedFieldsError(object.metadata.managedFields ?? []);
-    if (fault !== undefined) {
+    const problem = managedFieldsError(object.metadata.managedFields ?? []);
+    if (problem !== undefined) {
       object.metadata.managedFields = managedFields;
       scope.warn(
         '.metadata.managedFields was in an invalid state after admission; this could be caused by an ' +
-          `outdated mutating admission controller; please fix your requests: ${fault}`,
+          `outdated mutating admission controller; please fix your requests: ${problem}`,
       );
     }
-    dropRepeatedOwners(scope, object, ' after mutating admission happens');
+    dedupeOwnerReferences(scope, object, ' after mutating admission happens');
   }
 
   /** Returns the errors of an object that is not valid. */

@@ -6,7 +6,7 @@ export interface DeleteDecision {
   /** Grace period in seconds. 0 deletes the object immediately. */
   readonly graceSeconds: number;
   /** True if something other than metadata.finalizers delays the removal. */
-  readonly held: boolean;
+  readonly isRemovalBlocked: boolean;
 }
 
 /**

@@ -21,7 +21,7 @@ import type { ApiObjects } from './api-objects.js';
 import type { DesiredObjects } from './bootstrap-objects.js';
 import { reconciledBinding, reconciledRole, withoutSubjects } from './reconcile-rbac.js';
 
-const flowManager = 'api-priority-and-fairness-config-producer-v1';
+const flowControlFieldManager = 'api-priority-and-fairness-config-producer-v1';
 
 interface Dependencies {
   readonly world: World;
@@ -52,7 +52,7 @@ export class SystemObjects {
 
   /** Like ensure() for each object, in parallel and with one read of the store. */
   async ensureAll(kind: KindInfo, desired: readonly KubeObject[]): Promise<void> {
-    const cache = await this.#dependencies.apiObjects.storage.fresh(kind);
+    const cache = await this.#dependencies.apiObjects.storage.consistentCache(kind);
     const isDamaged = cache.undecodable.length > 0;
     await Promise.all(
       desired.map(async (object) => {
@@ -103,7 +103,7 @@ export class SystemObjects {
   }
 
   async #create(kind: KindInfo, desired: KubeObject): Promise<void> {
-    const manager = kind.group === flowSchemaKind.group ? { fieldManager: flowManager } : {};
+    const manager = kind.group === flowSchemaKind.group ? { fieldManager: flowControlFieldManager } : {};
     const scope = { ...this.#scope(), ...manager };
     const { namespace = '' } = desired.metadata;
     try {

@@ -12,14 +12,14 @@ import {
 import type { Document, Swagger, SwaggerPart, Turn } from './contract.js';
 import { encodeSwagger, encodeSwaggerPart } from './gnostic.js';
 import { commonTypes, listSchema, patchSchema, pathsFor, subresourceBody } from './paths.js';
-import { collectSchemas, type Dialect, gvk, type Schemas } from './schemas.js';
+import { collectSchemas, type Dialect, gvkOf, type Schemas } from './schemas.js';
 
 /** The OpenAPI documents that the apiserver serves. They are built on first use, and then cached. */
 export interface Documents {
   /** Names such as `apis/apps/v1`. */
   readonly names: readonly string[];
   v3(name: string, turn: Turn): Promise<Document | undefined>;
-  v2(form: 'json' | 'protobuf', turn: Turn): Promise<Document>;
+  v2(format: 'json' | 'protobuf', turn: Turn): Promise<Document>;
 }
 
 const infoOf = (cluster: Versioned) => ({ title: 'Kubernetes', version: releaseOf(cluster) });
@@ -51,16 +51,16 @@ class BuiltInDocuments implements Documents {
     if (kinds === undefined) return undefined;
     return this.#once(name, async () => {
       const value = await openapiV3(this, kinds, turn);
-      return document(Buffer.from(jsonText(value)));
+      return documentFromBytes(Buffer.from(jsonText(value)));
     });
   }
 
-  v2(form: 'json' | 'protobuf', turn: Turn): Promise<Document> {
-    return this.#once(form, async () => {
+  v2(format: 'json' | 'protobuf', turn: Turn): Promise<Document> {
+    return this.#once(format, async () => {
       const value = await this.swagger(turn);
       await turn();
-      if (form === 'json') return document(Buffer.from(jsonText(value)));
-      return document(await encodeSwagger(value, turn));
+      if (format === 'json') return documentFromBytes(Buffer.from(jsonText(value)));
+      return documentFromBytes(await encodeSwagger(value, turn));
     });
   }
 
@@ -87,17 +87,17 @@ export interface CustomDocuments {
 const mergedDocuments = new WeakMap<SwaggerPart, Map<string, Promise<Document>>>();
 
 /** Combines the documents of the built-in kinds with those of custom resources. */
-export function documentsWith(cluster: Versioned, custom: CustomDocuments): Documents {
+export function combineDocuments(cluster: Versioned, custom: CustomDocuments): Documents {
   const builtIn = builtInDocuments(cluster);
   if (custom.v3.size === 0 && Object.keys(custom.v2.paths).length === 0) return builtIn;
   return {
     names: [...builtIn.names, ...custom.v3.keys()],
     v3: async (name, turn) => custom.v3.get(name) ?? builtIn.v3(name, turn),
-    v2: (form, turn) => {
+    v2: (format, turn) => {
       const cache = mergedDocuments.get(custom.v2) ?? new Map<string, Promise<Document>>();
       mergedDocuments.set(custom.v2, cache);
-      const pendingDocument = cache.get(form) ?? swaggerWith(builtIn, custom.v2, form, turn);
-      cache.set(form, pendingDocument);
+      const pendingDocument = cache.get(format) ?? swaggerWith(builtIn, custom.v2, format, turn);
+      cache.set(format, pendingDocument);
       return pendingDocument;
     },
   };
@@ -106,16 +106,16 @@ export function documentsWith(cluster: Versioned, custom: CustomDocuments): Docu
 async function swaggerWith(
   builtIn: BuiltInDocuments,
   customPart: SwaggerPart,
-  form: 'json' | 'protobuf',
+  format: 'json' | 'protobuf',
   turn: Turn,
 ): Promise<Document> {
   const builtInSwagger = await builtIn.swagger(turn);
   // Extension servers define Kubernetes' own types too. If a name occurs twice, the built-in one wins.
   const newDefinitions = Object.entries(customPart.definitions).filter(([name]) => builtInSwagger.definitions[name] === undefined);
   const definitions = Object.fromEntries(newDefinitions);
-  if (form === 'protobuf') {
-    const { body } = await builtIn.v2(form, turn);
-    return document(Buffer.concat([body, await encodeSwaggerPart({ paths: customPart.paths, definitions }, turn)]));
+  if (format === 'protobuf') {
+    const { body } = await builtIn.v2(format, turn);
+    return documentFromBytes(Buffer.concat([body, await encodeSwaggerPart({ paths: customPart.paths, definitions }, turn)]));
   }
   const paths = { ...builtInSwagger.paths, ...customPart.paths };
   return makeDocument({ ...builtInSwagger, paths, definitions: { ...builtInSwagger.definitions, ...definitions } });
@@ -127,20 +127,20 @@ export function swaggerPartOf(kinds: readonly KindInfo[], definitions: Schemas):
 }
 
 /** A v3 document for kinds whose `schema` names one of the given schemas. */
-export function documentOf(cluster: Versioned, kinds: readonly KindInfo[], schemas: object): object {
+export function assembleV3Document(cluster: Versioned, kinds: readonly KindInfo[], schemas: object): object {
   const paths = Object.fromEntries(kinds.flatMap((kind) => pathsFor('v3', kind)));
   return { openapi: '3.0.0', info: infoOf(cluster), paths, components: { schemas } };
 }
 
 export function makeDocument(value: object): Document {
-  return document(Buffer.from(jsonText(value)));
+  return documentFromBytes(Buffer.from(jsonText(value)));
 }
 
 function documentName(served: { readonly group: string; readonly version: string }): string {
   return `${served.group === '' ? 'api' : 'apis'}/${groupVersionOf(served)}`;
 }
 
-function document(bytes: Uint8Array): Document {
+function documentFromBytes(bytes: Uint8Array): Document {
   const hash = createHash('sha256').update(bytes).digest('hex').toUpperCase();
   return { body: new Uint8Array(bytes), hash };
 }
@@ -181,13 +181,13 @@ async function buildSchemas(
 ): Promise<Schemas> {
   const schemas: Schemas = {};
   for (const kind of kinds) {
-    collectSchemas(cluster, dialect, kind.schema, schemas, [gvk(kind)]);
+    collectSchemas(cluster, dialect, kind.schema, schemas, [gvkOf(kind)]);
     await turn();
   }
   for (const kind of kinds) {
     const list = listSchema(kind);
     if (hasType(list))
-      collectSchemas(cluster, dialect, list, schemas, [{ ...gvk(kind), kind: kind.listKind }]);
+      collectSchemas(cluster, dialect, list, schemas, [{ ...gvkOf(kind), kind: kind.listKind }]);
     for (const { name, bodyGvk } of kind.subresources.flatMap((sub) => subresourceBody(kind, sub)))
       collectSchemas(cluster, dialect, name, schemas, [bodyGvk]);
   }

@@ -3,7 +3,7 @@ import { boolField, type EncodedField, messageField, textField } from '../protob
 import type { Swagger, SwaggerPart, Turn } from './contract.js';
 
 /** Number of paths or definitions that are encoded before yielding to the event loop. */
-const entriesPerTurn = 4;
+const entriesPerYield = 4;
 
 /**
  * Encodes a Swagger document in gnostic's protobuf format (openapi.v2, OpenAPIv2.proto of
@@ -27,7 +27,7 @@ export async function encodeSwaggerPart(
   { paths, definitions }: SwaggerPart,
   turn: Turn,
 ): Promise<Uint8Array> {
-  const encoded = async (
+  const encodeEntries = async (
     fieldNumber: number,
     entries: readonly [string, unknown][],
     pieces: (value: unknown) => EncodedField[],
@@ -35,13 +35,13 @@ export async function encodeSwaggerPart(
     const encodedEntries: EncodedField[] = [];
     for (const [name, value] of entries) {
       encodedEntries.push(namedEntry(fieldNumber, name, pieces(value)));
-      if (encodedEntries.length % entriesPerTurn === 0) await turn();
+      if (encodedEntries.length % entriesPerYield === 0) await turn();
     }
     return encodedEntries;
   };
   return Buffer.concat([
-    messageField(8, await encoded(2, Object.entries(paths), pathItem)),
-    messageField(9, await encoded(1, Object.entries(definitions), schema)),
+    messageField(8, await encodeEntries(2, Object.entries(paths), pathItem)),
+    messageField(9, await encodeEntries(1, Object.entries(definitions), schema)),
   ]);
 }
 
@@ -73,7 +73,7 @@ function operation(item: Record<string, unknown>): EncodedField[] {
     ...asArray(item.parameters).map((parameter) => messageField(8, parametersItem(parameter))),
     messageField(9, responses(item.responses)),
     ...textFields(10, item.schemes),
-    ...extensions(13, item),
+    ...encodeExtensions(13, item),
   ];
 }
 
@@ -127,11 +127,11 @@ function schema(value: unknown): EncodedField[] {
           ),
         ]
       : []),
-    ...extensions(31, value),
+    ...encodeExtensions(31, value),
   ];
 }
 
-function extensions(fieldNumber: number, value: Record<string, unknown>): EncodedField[] {
+function encodeExtensions(fieldNumber: number, value: Record<string, unknown>): EncodedField[] {
   return Object.entries(value)
     .filter(([name]) => name.startsWith('x-'))
     .map(([name, extension]) => namedEntry(fieldNumber, name, encodeAny(extension)));

@@ -12,7 +12,7 @@ const containerEnums = {
   terminationMessagePolicy: ['FallbackToLogsOnError', 'File'],
 };
 
-const enums: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+const enumsByType: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   'apps.v1.DeploymentStrategy': { type: ['Recreate', 'RollingUpdate'] },
   'autoscaling.v2.MetricSpec': { type: ['ContainerResource', 'External', 'Object', 'Pods', 'Resource'] },
   'batch.v1.JobSpec': {
@@ -70,7 +70,7 @@ const enums: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
 
 /** Returns the enum values of a type's fields, by field name. */
 export function publishedEnums(typeName: string): Readonly<Record<string, readonly string[]>> {
-  return enums[typeName.replace('io.k8s.api.', '')] ?? {};
+  return enumsByType[typeName.replace('io.k8s.api.', '')] ?? {};
 }
 
 /** Scalar types to which the documents refer by name. */
@@ -79,20 +79,20 @@ export const namedScalars: Readonly<Record<string, string>> = {
   quantity: 'io.k8s.apimachinery.pkg.api.resource.Quantity',
 };
 
-const extensions = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.';
+const apiExtensionsPrefix = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.';
 /**
  * Fields that take any JSON value, by type, and the names of their schemas. Those schemas have no `type`.
  * Other fields of the scalar type `any` take objects.
  */
 const anyJsonSchemas: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  [`${extensions}JSONSchemaProps`]: {
-    additionalItems: `${extensions}JSONSchemaPropsOrBool`,
-    additionalProperties: `${extensions}JSONSchemaPropsOrBool`,
-    default: `${extensions}JSON`,
-    dependencies: `${extensions}JSONSchemaPropsOrStringArray`,
-    enum: `${extensions}JSON`,
-    example: `${extensions}JSON`,
-    items: `${extensions}JSONSchemaPropsOrArray`,
+  [`${apiExtensionsPrefix}JSONSchemaProps`]: {
+    additionalItems: `${apiExtensionsPrefix}JSONSchemaPropsOrBool`,
+    additionalProperties: `${apiExtensionsPrefix}JSONSchemaPropsOrBool`,
+    default: `${apiExtensionsPrefix}JSON`,
+    dependencies: `${apiExtensionsPrefix}JSONSchemaPropsOrStringArray`,
+    enum: `${apiExtensionsPrefix}JSON`,
+    example: `${apiExtensionsPrefix}JSON`,
+    items: `${apiExtensionsPrefix}JSONSchemaPropsOrArray`,
   },
 };
 

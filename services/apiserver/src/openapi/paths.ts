@@ -1,7 +1,7 @@
 // Builds the `paths` section of the OpenAPI v2 and v3 documents.
 
 import { groupVersionOf, hasType, type KindInfo, type SubresourceInfo } from '@kubelab/api';
-import { type Dialect, gvk, reference } from './schemas.js';
+import { type Dialect, gvkOf, reference } from './schemas.js';
 
 type QueryType = 'string' | 'integer' | 'boolean';
 
@@ -65,7 +65,7 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   const base = `${root}/${groupVersionOf(kind)}`;
   const collectionPath = `${base}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
   const verbs = kind.verbs.filter((verb) => operations[verb] !== undefined);
-  const context = { dialect, kind, hasName: false, schema: kind.schema, bodyGvk: gvk(kind) };
+  const context = { dialect, kind, hasName: false, schema: kind.schema, bodyGvk: gvkOf(kind) };
   const pathEntries: [string, object][] = [
     [
       collectionPath,
@@ -79,7 +79,7 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   if (objectVerbs.length > 0)
     pathEntries.push([`${collectionPath}/{name}`, operationsOf({ ...context, hasName: true }, objectVerbs)]);
   if (kind.namespaced && verbs.includes('list'))
-    pathEntries.push([`${base}/${kind.resource}`, operationsOf({ ...context, everywhere: true }, ['list'])]);
+    pathEntries.push([`${base}/${kind.resource}`, operationsOf({ ...context, allNamespaces: true }, ['list'])]);
   for (const sub of kind.subresources)
     for (const { name: schema, bodyGvk } of subresourceBody(kind, sub))
       pathEntries.push([
@@ -93,8 +93,8 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
 export function subresourceBody(
   kind: KindInfo,
   sub: SubresourceInfo,
-): { name: string; bodyGvk: ReturnType<typeof gvk> }[] {
-  if (sub.kind === undefined) return [{ name: kind.schema, bodyGvk: gvk(kind) }];
+): { name: string; bodyGvk: ReturnType<typeof gvkOf> }[] {
+  if (sub.kind === undefined) return [{ name: kind.schema, bodyGvk: gvkOf(kind) }];
   const bodyGvk = { group: sub.group ?? kind.group, version: sub.version ?? kind.version, kind: sub.kind };
   const name = subSchema(bodyGvk);
   return name === undefined ? [] : [{ name, bodyGvk }];
@@ -106,7 +106,7 @@ export function listSchema({ schema, listKind }: KindInfo): string {
 }
 
 /** Returns undefined for streams and proxies, whose bodies have no type. */
-function subSchema({ group, version, kind }: ReturnType<typeof gvk>): string | undefined {
+function subSchema({ group, version, kind }: ReturnType<typeof gvkOf>): string | undefined {
   const name = `io.k8s.api.${group === '' ? 'core' : (group.split('.')[0] ?? group)}.${version}.${kind}`;
   return hasType(name) ? name : undefined;
 }
@@ -115,22 +115,22 @@ interface PathDependencies {
   readonly dialect: Dialect;
   readonly kind: KindInfo;
   readonly hasName: boolean;
-  readonly everywhere?: boolean;
+  readonly allNamespaces?: boolean;
   readonly schema: string;
-  readonly bodyGvk: ReturnType<typeof gvk>;
+  readonly bodyGvk: ReturnType<typeof gvkOf>;
 }
 
-function operationsOf(dependencies: PathDependencies, verbs: readonly string[]): object {
-  const { dialect, kind, hasName, everywhere } = dependencies;
+function operationsOf(context: PathDependencies, verbs: readonly string[]): object {
+  const { dialect, kind, hasName, allNamespaces } = context;
   const inPath = [
     ...(hasName ? ['name'] : []),
-    ...(kind.namespaced && everywhere !== true ? ['namespace'] : []),
+    ...(kind.namespaced && allNamespaces !== true ? ['namespace'] : []),
   ];
   return {
     ...Object.fromEntries(
       verbs.flatMap((verb) => {
         const methodAndAction = operations[verb];
-        return methodAndAction === undefined ? [] : [[methodAndAction[0], operation(dependencies, methodAndAction[1])]];
+        return methodAndAction === undefined ? [] : [[methodAndAction[0], operation(context, methodAndAction[1])]];
       }),
     ),
     parameters: [
@@ -140,9 +140,9 @@ function operationsOf(dependencies: PathDependencies, verbs: readonly string[]):
   };
 }
 
-function operation(dependencies: PathDependencies, action: string): object {
-  const { dialect, kind, schema, bodyGvk, everywhere } = dependencies;
-  const scope = kind.namespaced && everywhere !== true ? 'Namespaced' : '';
+function operation(context: PathDependencies, action: string): object {
+  const { dialect, kind, schema, bodyGvk, allNamespaces } = context;
+  const scope = kind.namespaced && allNamespaces !== true ? 'Namespaced' : '';
   const body = bodyOf(action, schema, kind);
   const response = responseOf(action, schema, kind);
   const parameters: object[] = Object.entries(queries[action] ?? {}).map(([name, type]) =>
@@ -150,7 +150,7 @@ function operation(dependencies: PathDependencies, action: string): object {
   );
   const commonFields = {
     tags: [tagOf(kind)],
-    operationId: `${action}${tagOf(kind)}${scope}${bodyGvk.kind}${everywhere === true ? 'ForAllNamespaces' : ''}`,
+    operationId: `${action}${tagOf(kind)}${scope}${bodyGvk.kind}${allNamespaces === true ? 'ForAllNamespaces' : ''}`,
     'x-kubernetes-action': action,
     'x-kubernetes-group-version-kind': bodyGvk,
   };

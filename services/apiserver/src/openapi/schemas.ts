@@ -21,7 +21,7 @@ export function reference(dialect: Dialect, name: string): { readonly $ref: stri
   return { $ref: dialect === 'v2' ? `#/definitions/${name}` : `#/components/schemas/${name}` };
 }
 
-export function gvk({ group, version, kind }: Pick<KindInfo, 'group' | 'version' | 'kind'>) {
+export function gvkOf({ group, version, kind }: Pick<KindInfo, 'group' | 'version' | 'kind'>) {
   return { group, version, kind };
 }
 
@@ -40,13 +40,13 @@ export function collectSchemas(
     .map((field) => field.name);
   const enums = { ...publishedEnums(name), ...rulesOf(name).enums };
   schemas[name] = {
-    ...described(typeDescription(name)),
+    ...descriptionField(typeDescription(name)),
     type: 'object',
     properties: Object.fromEntries(
       fields.map((field) => [
         field.name,
         {
-          ...described(fieldDescription(name, field.name)),
+          ...descriptionField(fieldDescription(name, field.name)),
           ...property(dialect, field, enums[field.name], anyJsonSchemaOf(name, field.name)),
         },
       ]),
@@ -75,7 +75,7 @@ function namesIn(type: FieldType): string[] {
   return type.is === 'scalar' ? [] : namesIn(type.of);
 }
 
-function described(description: string | undefined): object {
+function descriptionField(description: string | undefined): object {
   return description === undefined ? {} : { description };
 }
 

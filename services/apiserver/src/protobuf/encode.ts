@@ -24,7 +24,7 @@ export function encodeMessage(object: object): Uint8Array {
 }
 
 /** Creates a body from an encoded message. */
-export function enveloped(apiVersion: string, kind: string, message: Uint8Array): Uint8Array {
+export function wrapInEnvelope(apiVersion: string, kind: string, message: Uint8Array): Uint8Array {
   return bytesWrittenBy(() => writeEnvelope(apiVersion, kind, () => writer.bytes(message)));
 }
 

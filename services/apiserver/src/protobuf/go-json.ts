@@ -6,8 +6,8 @@ import { isObject, jsonText } from '@kubelab/api';
  * DaemonSet if they differ.
  */
 export function goJsonText(value: unknown): string {
-  const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  return sortedJson(value).replace(/[<>&\u2028\u2029]/g, escaped);
+  const unicodeEscape = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return sortedJson(value).replace(/[<>&\u2028\u2029]/g, unicodeEscape);
 }
 
 function sortedJson(value: unknown): string {

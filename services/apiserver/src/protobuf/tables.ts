@@ -45,9 +45,9 @@ export function messageOf(apiVersion: string, kind: string): MessageSpec | undef
 
 /** Parses a row such as `1name:string 2^:Embedded 3list:[]T 4map:{T} 5pointer:*T`. */
 function parseFields(text: string): Map<number, FieldSpec> {
-  const fields = [...text.matchAll(/(\d+)([^\s:]+):(\S+)/g)].map(([, number, name = '', full = '']) => {
-    const pointer = full.startsWith('*');
-    const type = pointer ? full.slice(1) : full;
+  const fields = [...text.matchAll(/(\d+)([^\s:]+):(\S+)/g)].map(([, number, name = '', typeText = '']) => {
+    const pointer = typeText.startsWith('*');
+    const type = pointer ? typeText.slice(1) : typeText;
     const isList = type.startsWith('[]') && type !== '[]byte';
     const isMap = type.startsWith('{');
     const elementType = isList ? type.slice(2) : isMap ? type.slice(1, -1) : type;

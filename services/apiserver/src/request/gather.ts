@@ -1,5 +1,5 @@
 /** Collects a stream into one body. Stops after about `bytesMax` bytes, because the stream may be endless. */
-export async function gather(
+export async function collectBody(
   body: AsyncIterable<{ readonly bytes: Uint8Array }>,
   bytesMax = Number.POSITIVE_INFINITY,
 ): Promise<Uint8Array> {
@@ -14,7 +14,7 @@ export async function gather(
 }
 
 /** Discards an unread stream, so that its connection closes. Errors of the stream are ignored. */
-export async function discard(body: Uint8Array | AsyncIterable<unknown>): Promise<void> {
+export async function discardBody(body: Uint8Array | AsyncIterable<unknown>): Promise<void> {
   if (body instanceof Uint8Array) return;
   try {
     // The stream frees its resources only after reading has started.

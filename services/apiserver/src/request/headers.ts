@@ -4,7 +4,7 @@ import type { ApiCall } from './contract.js';
 export type ReceivedHeaders = Readonly<Record<string, string | readonly string[] | undefined>>;
 
 /** Headers that concern only one connection (RFC 9110, 7.6.1), so proxies do not pass them on. */
-export const hopByHop: ReadonlySet<string> = new Set([
+export const hopByHopHeaders: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',
   'proxy-authenticate',

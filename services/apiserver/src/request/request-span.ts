@@ -65,7 +65,7 @@ function createdName({ kind, writes }: TracedRequest, reply: ApiReply): string {
 }
 
 /** `call` has the impersonated user, if there is one. */
-export function endRequest(request: TracedRequest, call: ApiCall, reply: ApiReply): void {
+export function endRequestSpan(request: TracedRequest, call: ApiCall, reply: ApiReply): void {
   const { span, info, kind } = request;
   if (span === undefined) return;
   const { code } = reply;

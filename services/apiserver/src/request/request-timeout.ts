@@ -1,6 +1,6 @@
 import { statusErrors } from '@kubelab/api';
 import type { World } from '@kubelab/world';
-import { durationNanos } from '@kubelab/world/duration';
+import { parseDurationNanos } from '@kubelab/world/duration';
 import type { Query } from './request-info.js';
 
 /** Default of kube-apiserver's --request-timeout. The parameter `timeout` cannot exceed it. */
@@ -10,7 +10,7 @@ export const requestTimeoutMs = 60_000;
 export function readTimeoutMs(query: Query): number {
   const text = query.timeout?.[0] ?? '';
   if (text === '') return requestTimeoutMs;
-  const nanos = durationNanos(text);
+  const nanos = parseDurationNanos(text);
   if (typeof nanos === 'string')
     throw statusErrors.badRequest(`invalid timeout specified in the request URL - ${nanos}`);
   return nanos <= 0n ? requestTimeoutMs : Math.min(Number(nanos) / 1e6, requestTimeoutMs);

@@ -59,11 +59,11 @@ export class ChangeJournal {
       // A Node's heartbeat is recorded without the object. The next change names this revision as `previous`,
       // and would otherwise seem to follow a lost write.
       const record: ChangeRecord = { heartbeats: 1, ...change };
-      journal.defer('changes', () => JSON.stringify(record), recordBytes);
+      journal.addLazy('changes', () => JSON.stringify(record), recordBytes);
       return;
     }
     const value = write.value ?? storedText(write.kind, write.object);
-    journal.defer(
+    journal.addLazy(
       'changes',
       lazyJournalLine(change, value, this.#involvedPod(write.object)),
       recordBytes + value.length,
@@ -111,13 +111,13 @@ function changeOf(write: Write, instance: string): Change {
     subresource: scope.request?.subresource ?? '',
     instance,
     trace: scope.trace,
-    changedKeys: type === 'updated' ? hiddenChanges(write) : undefined,
+    changedKeys: type === 'updated' ? redactedChangedKeys(write) : undefined,
     isRollout: isRollout(write) ? true : undefined,
   };
 }
 
 /** The keys whose change cannot be seen in the redacted object. */
-function hiddenChanges({ kind, before, object }: Write): string[] | undefined {
+function redactedChangedKeys({ kind, before, object }: Write): string[] | undefined {
   if (kind === secretKind) return changedKeys(before?.data, object.data);
   if (kind !== configMapKind) return undefined;
   const stored = (state: KubeObject | undefined, key: string) =>

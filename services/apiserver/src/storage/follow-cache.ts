@@ -21,8 +21,8 @@ export function followCache(
     while (!isStopped && !cache.loaded) await timers.sleep(loadCheckMs);
     if (isStopped) return;
     unsubscribe = cache.subscribe(cache.revision, {
-      event: ({ current, previous }) => onChange((current ?? previous)?.object),
-      gone: () => {
+      onEvent: ({ current, previous }) => onChange((current ?? previous)?.object),
+      onExpired: () => {
         unsubscribe();
         // Subscribe again in the next turn, when the cache has finished loading its new state.
         timers.setImmediate(() => void follow());

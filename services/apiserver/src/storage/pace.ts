@@ -21,7 +21,7 @@ export class Pace {
   }
 
   /** Whether the work has used up its time slice and should yield. */
-  get due(): boolean {
+  get isUsedUp(): boolean {
     return this.#eventLoop.monotonicMs() - this.#turnStartMs >= turnMs;
   }
 

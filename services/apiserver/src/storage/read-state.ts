@@ -39,7 +39,7 @@ export async function readState(
     if (revision === 0) revision = header.revision;
     for (const kv of await convertValues(kind, kvs)) {
       objects.push(tryDecode(kind, kv));
-      if (pace.due) await pace.pause();
+      if (pace.isUsedUp) await pace.pause();
     }
     if (isCancelled()) return undefined;
     const lastEntry = kvs.at(-1);

@@ -225,7 +225,7 @@ export class Storage {
   }
 
   /** Returns the cache once it contains everything that the store contains now (linearizable). */
-  async fresh(kind: KindInfo, signal?: AbortSignal): Promise<WatchCache> {
+  async consistentCache(kind: KindInfo, signal?: AbortSignal): Promise<WatchCache> {
     const cache = this.cache(kind);
     cache.start();
     const startedAtMs = this.monotonicMs();
@@ -262,7 +262,7 @@ export class Storage {
    * changed since the read, or if its CRD's storage version, defaults or pruning would now produce a
    * different value.
    */
-  async holds(kind: KindInfo, object: KubeObject): Promise<boolean> {
+  async isWriteNoOp(kind: KindInfo, object: KubeObject): Promise<boolean> {
     const key = objectKey(kind, object.metadata.namespace ?? '', object.metadata.name);
     const [kv] = (await withStatusErrors(this.store.range({ key }))).kvs;
     if (kv?.modRevision !== revisionOf(object)) return false;
@@ -343,14 +343,14 @@ export class Storage {
 
   async remove(kind: KindInfo, object: KubeObject, options: WriteOptions): Promise<number> {
     const key = objectKey(kind, object.metadata.namespace ?? '', object.metadata.name);
-    const expected = revisionOf(object);
+    const expectedRevision = revisionOf(object);
     const { revision, timeMs } = await this.#execute(
       { type: 'deleteRange', key },
-      expected,
+      expectedRevision,
       options,
       async () => {
         const { kvs, header } = await withStatusErrors(this.store.range({ key }));
-        return kvs.every(({ createRevision }) => createRevision > expected) ? header.revision : undefined;
+        return kvs.every(({ createRevision }) => createRevision > expectedRevision) ? header.revision : undefined;
       },
     );
     const { scope } = options;
@@ -376,7 +376,7 @@ export class Storage {
     before: KubeObject | undefined,
     options: WriteOptions,
   ): Promise<KubeObject> {
-    const expected = before === undefined ? 0 : revisionOf(before);
+    const expectedRevision = before === undefined ? 0 : revisionOf(before);
     const skipsPruning =
       kind.custom !== undefined && before !== undefined && (await this.#isUnpruned(kind, before));
     const stored = kind.custom === undefined || skipsPruning ? object : await convertToStored(kind, object);
@@ -386,13 +386,13 @@ export class Storage {
     if (isStoredAsServed(kind)) this.#caches.get(kind.schema)?.ownWrites.add(keyText, written);
     const { revision, timeMs } = await this.#execute(
       { type: 'put', key, value },
-      expected,
+      expectedRevision,
       options,
       async () => {
         let [kv] = (await withStatusErrors(this.store.range({ key }))).kvs;
         for (
           let step = 0;
-          step < historyStepsMax && kv !== undefined && kv.modRevision > expected;
+          step < historyStepsMax && kv !== undefined && kv.modRevision > expectedRevision;
           step += 1
         ) {
           if (Buffer.compare(kv.value, value) === 0) return kv.modRevision;
@@ -413,18 +413,18 @@ export class Storage {
   }
 
   /**
-   * Executes an operation and its companions exactly once, if the key is still at `expected`. If the response
+   * Executes an operation and its companions exactly once, if the key is still at `expectedRevision`. If the response
    * is lost, for example because the leader failed, `findAppliedRevision` checks whether the write was
    * applied. Returns the new revision, and the start time of the successful attempt. Rejects with RacedError
    * if a condition fails.
    */
   async #execute(
     operation: Operation & { readonly key: Uint8Array },
-    expected: number,
+    expectedRevision: number,
     { companions, scope: { trace } }: WriteOptions,
     findAppliedRevision: () => Promise<number | undefined>,
   ): Promise<{ readonly revision: number; readonly timeMs: number }> {
-    const compare = [compareModRevision(operation.key, expected), ...(companions?.compare ?? [])];
+    const compare = [compareModRevision(operation.key, expectedRevision), ...(companions?.compare ?? [])];
     const success = [operation, ...(companions?.operations ?? [])];
     let mayBeApplied = false;
     let timeMs = 0;

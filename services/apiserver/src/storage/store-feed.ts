@@ -12,7 +12,7 @@ export interface FeedListener {
    * existing state again.
    */
   reload(): void;
-  event(type: 'put' | 'delete', key: string, kv: KeyValue): void;
+  onEvent(type: 'put' | 'delete', key: string, kv: KeyValue): void;
   /** Called when the feed's revision has increased, but only on listeners in the feed's `waitingListeners` set. */
   onRevisionAdvanced(): void;
 }
@@ -88,7 +88,7 @@ export class StoreFeed {
   async #run(): Promise<void> {
     while (!this.#stopped) {
       try {
-        await this.#follow();
+        await this.#watchStore();
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;
         if (!this.#stopped)
@@ -99,7 +99,7 @@ export class StoreFeed {
     }
   }
 
-  async #follow(): Promise<void> {
+  async #watchStore(): Promise<void> {
     const { header } = await this.#store.range({ key: bytesOf(internalPrefix) });
     if (this.#stopped) return;
     const watch = this.#store.watch({
@@ -128,7 +128,7 @@ export class StoreFeed {
     this.#writtenBytes += kv.key.byteLength + kv.value.byteLength;
     const key = textOf(kv.key);
     const listeners = this.#listeners.get(prefixOf(key));
-    if (listeners !== undefined) for (const listener of listeners) listener.event(type, key, kv);
+    if (listeners !== undefined) for (const listener of listeners) listener.onEvent(type, key, kv);
   }
 
   #advance(revision: number): void {

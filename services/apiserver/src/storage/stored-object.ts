@@ -58,7 +58,7 @@ export class StoredObject {
   #rawValue: Uint8Array | undefined;
   #message: Uint8Array | undefined;
   /** Encoded watch events by form. Undefined unless a change of this object is being delivered. */
-  #events: Map<string, Uint8Array> | undefined;
+  #encodedEvents: Map<string, Uint8Array> | undefined;
   #packed: { readonly block: PackedBytes; readonly start: number; readonly end: number } | undefined;
 
   /**
@@ -158,20 +158,20 @@ export class StoredObject {
 
   /** Until endDelivery(), all watchers share the encoded watch events. */
   beginDelivery(): void {
-    this.#events = new Map();
+    this.#encodedEvents = new Map();
   }
 
   /** Drops the events. Each is another copy of the object, and a later watch can encode its own. */
   endDelivery(): void {
-    this.#events = undefined;
+    this.#encodedEvents = undefined;
   }
 
   /** Returns the watch event in the encoding named by `form`. The result is cached during a delivery. */
-  encoded(form: string, encode: () => Uint8Array): Uint8Array {
-    const cachedEvent = this.#events?.get(form);
+  encodedEvent(form: string, encode: () => Uint8Array): Uint8Array {
+    const cachedEvent = this.#encodedEvents?.get(form);
     if (cachedEvent !== undefined) return cachedEvent;
     const made = encode();
-    this.#events?.set(form, made);
+    this.#encodedEvents?.set(form, made);
     return made;
   }
 
@@ -243,7 +243,7 @@ export async function decodeAll(
     const decoded = tryDecode(kind, kv);
     if (decoded instanceof UndecodableError) undecodable.push(decoded);
     else objects.push(decoded);
-    if (pace.due) await pace.pause();
+    if (pace.isUsedUp) await pace.pause();
   }
   return { objects, undecodable };
 }

@@ -15,18 +15,18 @@ import { isStoredAsServed } from './stored-json.js';
 import { type StoredObject, tryDecode, UndecodableError } from './stored-object.js';
 
 const reloadDelayMs = 200;
-const freshWaitMs = 3_000;
+const revisionTimeoutMs = 3_000;
 /** A conversion webhook may take 30 s to respond. */
 const conversionTimeoutMs = 32_000;
 /** Maximum of events that arrive while a kind is loaded or converted. If more arrive, the cache reloads. */
 const pendingMax = 20_000;
 
 export interface Subscriber {
-  event(event: CacheEvent): void;
+  onEvent(event: CacheEvent): void;
   /** The cache has lost events, for example because of a compaction. The subscriber must start again. */
-  gone(): void;
+  onExpired(): void;
   /** The kind has been removed. No more events follow. */
-  ended?(): void;
+  onClosed?(): void;
 }
 
 interface PendingEvent {
@@ -65,7 +65,7 @@ export class WatchCache implements FeedListener {
   /** The conversion error that ended the last load. The next use of the cache starts a new load. */
   #conversionError: ApiError | undefined;
   /** True from a conversion error until the cache is loaded again. */
-  #hasFailed = false;
+  #hasConversionFailed = false;
   /** The revision of the last loaded state or, during a reload, the one that the cache had reached before. */
   #revision = 0;
   #loadCount = 0;
@@ -125,7 +125,7 @@ export class WatchCache implements FeedListener {
   stopAndCloseWatches(): void {
     this.stop();
     this.#waiters.rejectAll(initializingError());
-    for (const subscriber of [...this.#subscribers]) subscriber.ended?.();
+    for (const subscriber of [...this.#subscribers]) subscriber.onClosed?.();
   }
 
   /** Returns undefined until the cache is loaded. The first call starts the load. */
@@ -182,7 +182,7 @@ export class WatchCache implements FeedListener {
     if (this.#stopped) throw initializingError();
     this.start();
     if (this.#conversionError !== undefined) this.reload();
-    const waitMs = this.kind.custom?.convert === undefined ? freshWaitMs : conversionTimeoutMs;
+    const waitMs = this.kind.custom?.convert === undefined ? revisionTimeoutMs : conversionTimeoutMs;
     if (await this.#waiters.wait(revision, waitMs, signal)) return;
     if (!this.#loaded) throw initializingError();
     throw statusErrors.tooLargeResourceVersion(revision, this.revision);
@@ -194,7 +194,7 @@ export class WatchCache implements FeedListener {
    */
   failsToConvert(): boolean {
     if (this.#conversionError !== undefined) this.reload();
-    return this.#hasFailed;
+    return this.#hasConversionFailed;
   }
 
   /** Throws Expired (410) if the window no longer contains all events after `from`. */
@@ -209,7 +209,7 @@ export class WatchCache implements FeedListener {
    */
   subscribe(afterRevision: number, subscriber: Subscriber): () => void {
     this.assertRetained(afterRevision);
-    for (const event of this.#window.events) if (event.revision > afterRevision) subscriber.event(event);
+    for (const event of this.#window.events) if (event.revision > afterRevision) subscriber.onEvent(event);
     this.#subscribers.add(subscriber);
     return () => void this.#subscribers.delete(subscriber);
   }
@@ -227,7 +227,7 @@ export class WatchCache implements FeedListener {
     void this.#load(this.#loadCount);
   }
 
-  event(type: 'put' | 'delete', key: string, kv: KeyValue): void {
+  onEvent(type: 'put' | 'delete', key: string, kv: KeyValue): void {
     if (this.#conversionError !== undefined) return;
     if (this.#pending === undefined) this.#receiveEvent({ type, key, kv });
     else if (this.#pending.length < pendingMax) this.#pending.push({ type, key, kv });
@@ -241,7 +241,7 @@ export class WatchCache implements FeedListener {
       } catch (error) {
         // The value has a version that this generation of the CRD lacks.
         if (!(error instanceof ApiError)) throw error;
-        this.#fail(error);
+        this.#failConversion(error);
       }
       return;
     }
@@ -263,7 +263,7 @@ export class WatchCache implements FeedListener {
         events.map(({ kv }) => kv),
       ).catch((error: unknown) => {
         if (!(error instanceof ApiError)) throw error;
-        if (!isOutdated()) this.#fail(error);
+        if (!isOutdated()) this.#failConversion(error);
       });
       if (values === undefined || isOutdated()) return;
       for (const [at, { type, key }] of events.entries()) {
@@ -275,16 +275,16 @@ export class WatchCache implements FeedListener {
     this.onRevisionAdvanced();
   }
 
-  #fail(error: ApiError): void {
+  #failConversion(error: ApiError): void {
     this.#log.warn({ resource: this.kind.resource, error: error.message }, 'the conversion failed');
     this.#revision = this.revision;
     this.#conversionError = error;
-    this.#hasFailed = true;
+    this.#hasConversionFailed = true;
     this.#loaded = false;
     this.#pending = [];
     this.#unconverted = [];
     this.#waiters.rejectAll(error);
-    for (const subscriber of [...this.#subscribers]) subscriber.ended?.();
+    for (const subscriber of [...this.#subscribers]) subscriber.onClosed?.();
   }
 
   onRevisionAdvanced(): void {
@@ -300,7 +300,7 @@ export class WatchCache implements FeedListener {
         return;
       } catch (error) {
         if (error instanceof ApiError && !isOutdated()) {
-          this.#fail(error);
+          this.#failConversion(error);
           return;
         }
         if (!(error instanceof StoreError) && !(error instanceof ApiError)) throw error;
@@ -328,9 +328,9 @@ export class WatchCache implements FeedListener {
     this.#window.reset(revision);
     this.#decodableFrom = revision;
     this.#revision = revision;
-    if (this.#loaded) for (const subscriber of [...this.#subscribers]) subscriber.gone();
+    if (this.#loaded) for (const subscriber of [...this.#subscribers]) subscriber.onExpired();
     this.#loaded = true;
-    this.#hasFailed = false;
+    this.#hasConversionFailed = false;
     const pending = this.#pending ?? [];
     this.#pending = undefined;
     for (const { type, key, kv } of pending)
@@ -379,7 +379,7 @@ export class WatchCache implements FeedListener {
     current?.shareParts();
     current?.beginDelivery();
     previous?.beginDelivery();
-    for (const subscriber of [...this.#subscribers]) subscriber.event(event);
+    for (const subscriber of [...this.#subscribers]) subscriber.onEvent(event);
     current?.endDelivery();
     previous?.endDelivery();
   }

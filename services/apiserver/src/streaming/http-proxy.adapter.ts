@@ -8,7 +8,7 @@ import type { WireStream } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import type { ApiCall, ApiReply, StreamChunk } from '../request/contract.js';
-import { hopByHop, isIdentityHeader } from '../request/headers.js';
+import { hopByHopHeaders, isIdentityHeader } from '../request/headers.js';
 import { pipeBody } from './pour.js';
 import { HtmlLinkRewriter, type LinkContext, proxiedLink } from './proxied-links.js';
 import { WireDuplex } from './wire-duplex.adapter.js';
@@ -105,7 +105,7 @@ function responseHeaders(
   const headers: Record<string, string> = {};
   const repeated: Record<string, readonly string[]> = {};
   for (const [name, values = []] of Object.entries(headersDistinct)) {
-    if (hopByHop.has(name) || (links !== undefined && corsHeaders.has(name))) continue;
+    if (hopByHopHeaders.has(name) || (links !== undefined && corsHeaders.has(name))) continue;
     headers[name] = values.join(', ');
     if (values.length > 1) repeated[name] = values;
   }
@@ -167,7 +167,7 @@ const isCredential = (name: string) =>
 function requestHeaders(call: ApiCall, target: ProxyTarget): Record<string, string | number> {
   const headers: Record<string, string | number> = { host: `${target.host}:${target.port}` };
   for (const [name, value] of Object.entries(call.headers))
-    if (!hopByHop.has(name) && !isCredential(name)) headers[name] = value;
+    if (!hopByHopHeaders.has(name) && !isCredential(name)) headers[name] = value;
   if (call.upgrade !== undefined)
     Object.assign(headers, { connection: 'Upgrade', upgrade: call.headers.upgrade ?? '' });
   if (call.bodyStream === undefined) headers['content-length'] = call.body.length;

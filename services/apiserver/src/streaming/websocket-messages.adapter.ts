@@ -8,7 +8,7 @@ type StreamedReply = ApiReply & { readonly body: AsyncIterable<StreamChunk> };
  * Whether the client requested a WebSocket and gets the response as messages: the events of
  * a watch, or the bytes of a log.
  */
-export function hasMessages(client: UpgradeRequest, response: ApiReply): response is StreamedReply {
+export function isWebSocketStream(client: UpgradeRequest, response: ApiReply): response is StreamedReply {
   return (
     client.protocol === 'websocket' &&
     response.messages !== undefined &&

@@ -18,7 +18,7 @@ import type { ApiCall, ApiHandler, ApiReply, StreamChunk } from '../request/cont
 import type { Method } from '../request/request-info.js';
 import { requestTimeoutMs, withRequestTimeout } from '../request/request-timeout.js';
 import type { UserInfo } from '../request/scope.js';
-import { gzipped } from './gzip.adapter.js';
+import { gzipStream } from './gzip.adapter.js';
 import { peerCertificate } from './peer-certificate.adapter.js';
 
 const methods: ReadonlySet<string> = new Set<Method>([
@@ -201,15 +201,15 @@ export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Pro
   for (const name in reply.headers) if (name !== 'transfer-encoding') allHeaders[name] = reply.headers[name] ?? '';
   for (const name in reply.repeated) allHeaders[name] = [...(reply.repeated[name] ?? [])];
   const isEncoded = allHeaders['content-encoding'] !== undefined;
-  const gzips = !isEncoded && typeof acceptEncoding === 'string' && acceptEncoding.includes('gzip');
+  const shouldGzip = !isEncoded && typeof acceptEncoding === 'string' && acceptEncoding.includes('gzip');
   const gzipHeaders = { 'content-encoding': 'gzip', vary: varyWithEncoding(reply.headers.vary) };
   const { body } = reply;
   if (!(body instanceof Uint8Array))
-    return gzips && reply.finite === true
-      ? { headers: { ...allHeaders, ...gzipHeaders }, body: gzipped(body, gzipLevel) }
+    return shouldGzip && reply.finite === true
+      ? { headers: { ...allHeaders, ...gzipHeaders }, body: gzipStream(body, gzipLevel) }
       : { headers: allHeaders, body };
   allHeaders['content-length'] = body.byteLength;
-  if (body.byteLength <= gzipBytesMin || !gzips) return { headers: allHeaders, body };
+  if (body.byteLength <= gzipBytesMin || !shouldGzip) return { headers: allHeaders, body };
   const zipped = await compress(body, { level: gzipLevel });
   return { headers: { ...allHeaders, ...gzipHeaders, 'content-length': zipped.byteLength }, body: zipped };
 }

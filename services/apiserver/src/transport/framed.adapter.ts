@@ -3,7 +3,7 @@
 
 import type { ServerResponse } from 'node:http';
 
-const framed = new WeakMap<Uint8Array, Uint8Array>();
+const encodedChunks = new WeakMap<Uint8Array, Uint8Array>();
 const lineEnd = '\r\n';
 
 /**
@@ -16,11 +16,11 @@ export function useManualChunking(response: ServerResponse): void {
 
 /** Frames a chunk of a chunked body (RFC 9112, section 7.1). */
 export function encodeChunk(bytes: Uint8Array): Uint8Array {
-  const cached = framed.get(bytes);
+  const cached = encodedChunks.get(bytes);
   if (cached !== undefined) return cached;
   const sizeLine = Buffer.from(`${bytes.byteLength.toString(16)}${lineEnd}`);
   const chunk = Buffer.concat([sizeLine, bytes, Buffer.from(lineEnd)]);
-  framed.set(bytes, chunk);
+  encodedChunks.set(bytes, chunk);
   return chunk;
 }
 

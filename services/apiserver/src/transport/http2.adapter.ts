@@ -9,8 +9,8 @@ import type { Server } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import type { RequestBatcher } from '../request/cohorts.js';
 import type { ApiReply } from '../request/contract.js';
-import { discard } from '../request/gather.js';
-import { hopByHop, type ReceivedHeaders, utf8Header } from '../request/headers.js';
+import { discardBody } from '../request/gather.js';
+import { hopByHopHeaders, type ReceivedHeaders, utf8Header } from '../request/headers.js';
 import { replyTo } from './call.adapter.js';
 import {
   encodeReply,
@@ -40,7 +40,7 @@ const unreadBodyMs = 30_000;
 
 export interface Http2Server {
   /** Tells clients to send further requests elsewhere (GOAWAY). Connections close after their responses. */
-  readonly finish: () => void;
+  readonly drain: () => void;
   readonly close: () => void;
 }
 
@@ -96,7 +96,7 @@ export function serveHttp2(
     http2.emit('connection', socket);
   });
   return {
-    finish: () => {
+    drain: () => {
       for (const session of sessions) session.close();
     },
     close: () => {
@@ -120,9 +120,9 @@ async function serve(
   stream: ServerHttp2Stream,
   received: Http2Request,
 ): Promise<void> {
-  const disconnect = new AbortController();
+  const abortController = new AbortController();
   let hasResponse = false;
-  stream.on('close', () => hasResponse || disconnect.abort());
+  stream.on('close', () => hasResponse || abortController.abort());
   // Some clients wait for `100 Continue` before they send the body.
   if (received.headers.expect?.toLowerCase() === '100-continue') stream.additionalHeaders({ ':status': 100 });
   const { ':method': method = 'GET', ':path': url = '/' } = received.headers;
@@ -136,12 +136,12 @@ async function serve(
     headers: received.headers,
     handlerHeaders: receivedHeaders(received),
     body: received.hasBody ? stream : undefined,
-    signal: disconnect.signal,
+    signal: abortController.signal,
     upgrade: undefined,
   });
   // The client gets INTERNAL_ERROR. Unlike REFUSED_STREAM, it leaves open whether the request was applied.
   if (response.lost === true) return void stream.destroy(new Error('a fault has lost the answer'));
-  const onEnd = received.streams.add(disconnect, response, target.query);
+  const onEnd = received.streams.add(abortController, response, target.query);
   await send(options, stream, received, response).finally(onEnd);
   hasResponse = true;
 }
@@ -173,15 +173,15 @@ async function send(
   reply: ApiReply,
 ): Promise<void> {
   const { headers, body } = await encodeReply(reply, encodings);
-  if (stream.destroyed) return discard(body);
+  if (stream.destroyed) return discardBody(body);
   const endToEndHeaders = Object.entries(headers)
-    .filter(([name]) => !hopByHop.has(name))
+    .filter(([name]) => !hopByHopHeaders.has(name))
     .map(([name, value]) => [name, joinHeaderValues(name, value)]);
   const isEmpty = method === 'HEAD' || (body instanceof Uint8Array && body.byteLength === 0);
   // Nothing may be written after an empty response, not even an empty body: Node.js would reset the stream,
   // and Go's clients treat a reset after the headers as a failure.
   stream.respond({ ':status': reply.code, ...Object.fromEntries(endToEndHeaders) }, { endStream: isEmpty });
-  if (isEmpty) void discard(body);
+  if (isEmpty) void discardBody(body);
   else {
     if (body instanceof Uint8Array) stream.end(body);
     else {

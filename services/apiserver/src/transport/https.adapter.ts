@@ -13,11 +13,11 @@ import {
 import { codeOf } from '@kubelab/world/helpers';
 import { RequestBatcher } from '../request/cohorts.js';
 import type { ApiReply } from '../request/contract.js';
-import { discard } from '../request/gather.js';
+import { discardBody } from '../request/gather.js';
 import { type ReceivedHeaders, utf8Header } from '../request/headers.js';
 import { serveUpgrade, type UpgradeRequest, upgradeProtocol } from '../streaming/upgrade.adapter.js';
 import { offeredProtocols } from '../streaming/websocket.adapter.js';
-import { hasMessages, messagesOverWebSocket } from '../streaming/websocket-messages.adapter.js';
+import { isWebSocketStream, messagesOverWebSocket } from '../streaming/websocket-messages.adapter.js';
 import { replyTo } from './call.adapter.js';
 import { abortOnDisconnect } from './disconnects.adapter.js';
 import {
@@ -101,7 +101,7 @@ export async function serveHttps(
       for (const socket of upgraded) socket.destroy();
       const serverClosed = new Promise<void>((resolve) => server.close(() => resolve()));
       streams.abortAll();
-      http2.finish();
+      http2.drain();
       await waitForResponses(options.world, serverClosed);
       server.closeAllConnections();
       http2.close();
@@ -150,10 +150,10 @@ async function serve(
   { request, response, streams, batcher }: Exchange,
   upgradeRequest?: UpgradeRequest,
 ): Promise<void> {
-  const disconnect =
+  const abortController =
     upgradeRequest === undefined ? abortOnDisconnect(request.socket, response) : new AbortController();
   // An upgraded connection outlives its response, so its socket is observed.
-  upgradeRequest?.socket.on('close', () => disconnect.abort());
+  upgradeRequest?.socket.on('close', () => abortController.abort());
   const target = splitTarget(request.url ?? '/');
   const reply = await replyTo(options, batcher, {
     method: request.method ?? 'GET',
@@ -162,16 +162,16 @@ async function serve(
     headers: request.headers,
     handlerHeaders: receivedHeaders(request),
     body: upgradeRequest === undefined && hasBody(request) ? request : undefined,
-    signal: disconnect.signal,
+    signal: abortController.signal,
     upgrade: upgradeRequest?.protocol,
   });
   if (reply.lost === true) return void request.socket.destroy();
-  if (upgradeRequest !== undefined && hasMessages(upgradeRequest, reply)) {
+  if (upgradeRequest !== undefined && isWebSocketStream(upgradeRequest, reply)) {
     if (upgradeRequest.socket instanceof TLSSocket) response.detachSocket(upgradeRequest.socket);
     return messagesOverWebSocket(upgradeRequest, reply);
   }
   if (upgradeRequest === undefined || reply.upgrade === undefined) {
-    const onEnd = streams.add(disconnect, reply, target.query);
+    const onEnd = streams.add(abortController, reply, target.query);
     return send(options, request, response, reply).finally(onEnd);
   }
   if (upgradeRequest.socket instanceof TLSSocket) response.detachSocket(upgradeRequest.socket);
@@ -215,7 +215,7 @@ async function send(
   response.flushHeaders();
   if (request.method === 'HEAD') {
     response.end();
-    void discard(body);
+    void discardBody(body);
     return;
   }
   // HTTP/1.0 has no chunks: the body ends with the connection.

@@ -2,7 +2,7 @@ import type { ApiRequest, ApiResponse, ApiStream, ApiTransport } from '@kubelab/
 import { childTraceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { ApiCall, ApiHandler } from '../request/contract.js';
-import { gather } from '../request/gather.js';
+import { collectBody } from '../request/gather.js';
 import { toCallHeaders } from '../request/headers.js';
 import type { UserInfo } from '../request/scope.js';
 
@@ -34,7 +34,7 @@ export function createInProcessTransport(world: World, handler: ApiHandler, user
     request: async (request) => {
       const { code, headers, body, finite } = await handler(toApiCall(request, linkedAbortController(request.signal).signal));
       if (body instanceof Uint8Array) return { code, headers, body } satisfies ApiResponse;
-      return { code, headers, body: await gather(body, finite === true ? undefined : streamedBytesMax) };
+      return { code, headers, body: await collectBody(body, finite === true ? undefined : streamedBytesMax) };
     },
     stream: async (request) => {
       const controller = linkedAbortController(request.signal);

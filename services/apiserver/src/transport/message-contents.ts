@@ -67,11 +67,11 @@ export function revealResponse(path: string, { code, contentType, body, served }
   return {
     ...response,
     request: apiRequestContent(call, call.body, parseRequest).body,
-    writes: writes.length === 0 ? undefined : writes.map(differenceOf),
+    writes: writes.length === 0 ? undefined : writes.map(summarizeWrite),
   };
 }
 
-function differenceOf(write: AcceptedWrite): WriteDifference {
+function summarizeWrite(write: AcceptedWrite): WriteDifference {
   const { namespace, name } = write.object.metadata;
   const allChanges = changesIn(write);
   const changes = allChanges.slice(0, changesMax).map((line) => line.slice(0, changeLengthMax));

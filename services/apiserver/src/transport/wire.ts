@@ -12,7 +12,7 @@ import { isRecord } from '@kubelab/world/helpers';
 import type { Auditor } from '../audit/auditor.js';
 import { type Credentials, userOf } from '../auth/authenticate.js';
 import type { ApiCall, ApiHandler, ApiReply } from '../request/contract.js';
-import { gather } from '../request/gather.js';
+import { collectBody } from '../request/gather.js';
 import { toCallHeaders } from '../request/headers.js';
 import type { Method, Query } from '../request/request-info.js';
 import { deriveTraceContext, type TraceDependencies } from '../request/request-span.js';
@@ -30,18 +30,18 @@ const methods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELE
  */
 export function wireService(
   options: TraceDependencies & { readonly auditor?: Auditor | undefined },
-  handle: ApiHandler,
+  handleAuthenticated: ApiHandler,
   identify: (credentials: Credentials) => Promise<UserInfo | undefined>,
 ): WireService {
   const withToken = async (call: ApiCall): Promise<ApiReply> => {
     const { authorization = '', ...headers } = call.headers;
     const user = await identify({ certificate: undefined, authorization });
-    if (user !== undefined) return handle({ ...call, headers, user });
+    if (user !== undefined) return handleAuthenticated({ ...call, headers, user });
     await options.auditor?.unauthorized(call);
     return unauthorized();
   };
   const handler: ApiHandler = (call) =>
-    call.headers.authorization === undefined ? handle(call) : withToken(call);
+    call.headers.authorization === undefined ? handleAuthenticated(call) : withToken(call);
   return {
     describe: describeApiMessage,
     reveal: revealWireMessage,
@@ -56,7 +56,7 @@ export function wireService(
         });
         if (lost === true) dropResponse(controller);
         if (!(body instanceof Uint8Array) && finite === true)
-          return { head: { code, headers }, payload: await gather(body) };
+          return { head: { code, headers }, payload: await collectBody(body) };
         if (!(body instanceof Uint8Array)) {
           controller.abort();
           throw new WireError('invalidArgument', 'this answer is a stream; use api.stream');
@@ -71,13 +71,13 @@ export function wireService(
         await relayCommand(stream, await handler({ ...call, upgrade: 'websocket', signal: stream.signal }));
       },
       'api.stream': async (stream, request, context) => {
-        const disconnect = new AbortController();
-        stream.signal.addEventListener('abort', () => disconnect.abort(), { once: true });
+        const abortController = new AbortController();
+        stream.signal.addEventListener('abort', () => abortController.abort(), { once: true });
         const { code, headers, body, lost } = await handler({
           ...toApiCall(options, request, context),
-          signal: disconnect.signal,
+          signal: abortController.signal,
         });
-        if (lost === true) dropResponse(disconnect);
+        if (lost === true) dropResponse(abortController);
         if (body instanceof Uint8Array) {
           stream.send({ head: { code, headers }, payload: body });
           return;

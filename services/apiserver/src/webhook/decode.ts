@@ -107,15 +107,15 @@ interface FieldLocation {
 
 function decodeStruct(value: JsonObject, type: string, { version, path }: FieldLocation): JsonObject {
   const struct = type.slice(type.indexOf('.') + 1);
-  const decoded: JsonObject = {};
+  const decodedFields: JsonObject = {};
   for (const [name, fieldType] of Object.entries(structs[type] ?? {}))
     if (value[name] !== undefined && value[name] !== null)
-      decoded[name] = decode(value[name], fieldType, { version, struct, path: `${path}.${name}` });
-  return decoded;
+      decodedFields[name] = decodeValue(value[name], fieldType, { version, struct, path: `${path}.${name}` });
+  return decodedFields;
 }
 
 /** Checks a value against its Go type. Byte slices are returned as UTF-8 strings. */
-function decode(value: unknown, type: string, location: FieldLocation): unknown {
+function decodeValue(value: unknown, type: string, location: FieldLocation): unknown {
   if (type === 'runtime.RawExtension') return value;
   if (type === '[]uint8' && typeof value === 'string') return fromBase64(value);
   if (jsonTypeOf(value) !== jsonTypeFor(type) || (typeof value === 'number' && !Number.isInteger(value))) {
@@ -124,7 +124,7 @@ function decode(value: unknown, type: string, location: FieldLocation): unknown 
   }
   if (isObject(value)) return type in structs ? decodeStruct(value, type, location) : value;
   if (!Array.isArray(value)) return value;
-  const items = value.filter((item) => item !== null).map((item) => decode(item, type.slice(2), location));
+  const items = value.filter((item) => item !== null).map((item) => decodeValue(item, type.slice(2), location));
   return type === '[]uint8' ? Buffer.from(items.map(Number)).toString() : items;
 }
 

@@ -52,11 +52,11 @@ export function certificateErrorText(socket: TLSSocket, { name, caPem }: Expecte
   const { raw } = socket.getPeerCertificate();
   if (raw === undefined) return 'tls: received empty certificates message';
   const leaf = new X509Certificate(raw);
-  const fault =
+  const problem =
     validityError(leaf) ??
     hostnameError(leaf, name) ??
     (socket.authorized ? undefined : chainError(String(socket.authorizationError), leaf, caPem));
-  return fault && `tls: failed to verify certificate: x509: ${fault}`;
+  return problem && `tls: failed to verify certificate: x509: ${problem}`;
 }
 
 function validityError({ validFrom, validTo }: X509Certificate): string | undefined {

@@ -62,7 +62,7 @@ export async function postReview(
     redirectUrl = redirectOf(reply, redirectUrl);
   }
   const { code, text, contentType = 'application/json' } = reply;
-  if (code < 200 || code > 206) throw new Error(failureOf(reply));
+  if (code < 200 || code > 206) throw new Error(failureMessage(reply));
   if (text === '')
     throw new Error(`0-length response with status code: ${code} and content type: ${contentType}`);
   return text;
@@ -108,7 +108,7 @@ const messagesByStatusCode: Readonly<Record<number, string>> = {
   504: 'the server was unable to return a response in the time allotted, but may still be processing the request',
 };
 
-function failureOf({ code, text, contentType = 'text/plain' }: WebhookReply): string {
+function failureMessage({ code, text, contentType = 'text/plain' }: WebhookReply): string {
   const knownMessage = statusMessage(text) ?? messagesByStatusCode[code];
   if (knownMessage !== undefined) return knownMessage;
   const detail = contentType.startsWith('text/') ? text.slice(0, 2048).trim() : 'unknown';

@@ -52,11 +52,11 @@ export class WebhookConnections {
 
   readonly call: WebhookCaller = async (target, body) => {
     const url = new URL(target.url);
-    const endMs = performance.now() + target.timeoutMs;
+    const deadlineMs = performance.now() + target.timeoutMs;
     for (let attempt = 1; ; attempt += 1) {
       const pool = this.#poolFor(url, target);
       try {
-        const reply = await post(pool.agent, url, body, endMs - performance.now());
+        const reply = await post(pool.agent, url, body, deadlineMs - performance.now());
         await this.#batcher.join();
         return reply;
       } catch (error) {
@@ -79,7 +79,7 @@ export class WebhookConnections {
       else if (pool.origin === origin && pool.target.caPem === target.caPem) return pool;
     const secureContext = secureContextOf(target);
     const pool = {
-      agent: new DialingAgent(() => dial(this.#openConnection, url, target, secureContext)),
+      agent: new DialingAgent(() => dialTls(this.#openConnection, url, target, secureContext)),
       target,
       origin,
       expiresAtMs: nowMs + poolAgeMaxMs,
@@ -104,7 +104,7 @@ function secureContextOf({ caPem }: WebhookTarget): SecureContext {
 }
 
 /** The certificate must match the URL's host, even if `connectTo` names a different host. */
-async function dial(
+async function dialTls(
   openConnection: OpenConnection,
   { hostname, port }: URL,
   { connectTo, caPem }: WebhookTarget,
@@ -132,9 +132,9 @@ async function dial(
     });
     socket.once('secureConnect', () => {
       clearTimeout(timer);
-      const fault = certificateErrorText(socket, { name, caPem });
-      if (fault === undefined) resolve(socket);
-      else socket.destroy(new Error(fault));
+      const certificateError = certificateErrorText(socket, { name, caPem });
+      if (certificateError === undefined) resolve(socket);
+      else socket.destroy(new Error(certificateError));
     });
   });
 }

@@ -31,16 +31,16 @@ t.test('admission', async (t) => {
     const scheduling = '/apis/scheduling.k8s.io/v1/priorityclasses';
     t.equal((await call('GET', `${scheduling}/system-node-critical`)).at('value'), 2_000_001_000);
     t.equal((await call('GET', `${v1}/serviceaccounts/default`)).code, 200);
-    const flow = '/apis/flowcontrol.apiserver.k8s.io/v1';
+    const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
     await eventually('flow schemas', async () => {
-      const { json } = await call('GET', `${flow}/flowschemas`);
+      const { json } = await call('GET', `${flowControlPath}/flowschemas`);
       return (
         JSON.stringify(json).split('"FlowSchema"').length >= 13 || JSON.stringify(json).includes('catch-all')
       );
     });
     await eventually(
       'levels',
-      async () => (await call('GET', `${flow}/prioritylevelconfigurations/exempt`)).code === 200,
+      async () => (await call('GET', `${flowControlPath}/prioritylevelconfigurations/exempt`)).code === 200,
     );
   });
 

@@ -26,7 +26,7 @@ const protobufMessages =
  * Some of these tests are expected to fail: Kubernetes formats strings like version 2 of cel-go's strings
  * extension, and cel-spec expects a later version.
  */
-const formatTests = /^string_ext\/format\//;
+const formatTestPattern = /^string_ext\/format\//;
 const expectedFormatFailures = 17;
 
 type Json = Readonly<Record<string, unknown>>;
@@ -111,29 +111,29 @@ function parseValue(json: unknown): Value {
 /** Returns undefined if the test passes, and otherwise what went wrong. Throws NotApplicable. */
 function problemOf(test: Json): string | undefined {
   const variables: Record<string, Type> = {};
-  for (const declared of listAt(test, 'typeEnv')) {
-    if (pick(declared, 'ident') === undefined) throw new NotApplicable();
-    variables[String(pick(declared, 'name'))] = parseType(pick(declared, 'ident.type'));
+  for (const declaration of listAt(test, 'typeEnv')) {
+    if (pick(declaration, 'ident') === undefined) throw new NotApplicable();
+    variables[String(pick(declaration, 'name'))] = parseType(pick(declaration, 'ident.type'));
   }
   const bindings = new Map<string, Value>();
   for (const [name, binding] of Object.entries(propertiesOf(test.bindings ?? {}))) {
     bindings.set(name, parseValue(pick(binding, 'value')));
     variables[name] ??= types.dyn;
   }
-  const fails = test.evalError !== undefined || test.anyEvalErrors !== undefined;
+  const expectsError = test.evalError !== undefined || test.anyEvalErrors !== undefined;
   const result = test.value ?? pick(test, 'typedResult.result');
   const expectedValue = result === undefined ? true : parseValue(result);
   try {
     const program = new CelEnvironment({ variables, allowsMixedTypes: true }).compile(String(test.expr));
     if (test.checkOnly === true) return undefined;
     const value = program.evaluate((name) => bindings.get(name), { limit: 1_000_000 });
-    if (fails) return 'expected an error';
+    if (expectsError) return 'expected an error';
     const isNan = Number.isNaN(expectedValue) && Number.isNaN(value);
     const isSame = isEqual(value, expectedValue) && typeNameOf(value) === typeNameOf(expectedValue);
     return isSame || isNan ? undefined : `another result: ${String(value)}`;
   } catch (error) {
     const isExpected = error instanceof Error && ['CompileError', 'EvaluationError'].includes(error.name);
-    return fails && isExpected ? undefined : String(error);
+    return expectsError && isExpected ? undefined : String(error);
   }
 }
 
@@ -159,7 +159,7 @@ t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
   };
   visit(tests, []);
   t.strictSame(
-    failures.filter((name) => !formatTests.test(name)),
+    failures.filter((name) => !formatTestPattern.test(name)),
     [],
   );
   t.equal(failures.length, expectedFormatFailures);

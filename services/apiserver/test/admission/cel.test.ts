@@ -202,7 +202,7 @@ const rulePath = 'schema.properties[spec].x-kubernetes-validations[0]';
 const errorPrefix = 'spec: Invalid value: "object": ';
 
 /** Rules that are false or cannot be evaluated, with the expected error. */
-const failing: readonly (readonly [rule: string, spec: object, expected: string])[] = [
+const failingRules: readonly (readonly [rule: string, spec: object, expected: string])[] = [
   ['self.a > self.b', { a: 1, b: 2 }, `${errorPrefix}failed rule: self.a > self.b`],
   ['self.a > 1', {}, `${errorPrefix}no such key: a evaluating rule: self.a > 1`],
   [
@@ -220,7 +220,7 @@ const failing: readonly (readonly [rule: string, spec: object, expected: string]
 ];
 
 t.test('rules that evaluate to false reject the object', async (t) => {
-  for (const [rule, spec, expected] of failing) t.equal(errorText(rule, spec), expected, rule);
+  for (const [rule, spec, expected] of failingRules) t.equal(errorText(rule, spec), expected, rule);
 });
 
 const invalid = (rule: string, reason: string) => `${rulePath}.rule: Invalid value: ${quoted(rule)}: ${reason}`;
@@ -427,8 +427,8 @@ t.test('rules that could take too long are refused', async (t) => {
     `schema: Forbidden: x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema exceeds budget by factor of more than 100x ${advice}`,
   ]);
   t.strictSame(costErrorsOf({ items: { ...stringSchema, maxLength: 10 }, maxItems: 100 }, nested), []);
-  const either = { items: { 'x-kubernetes-int-or-string': true }, maxItems: 10 };
-  t.strictSame(costErrorsOf(either, "self.l.all(x, type(x) == string ? x == '100%' : x == 1)"), []);
+  const intOrStringList = { items: { 'x-kubernetes-int-or-string': true }, maxItems: 10 };
+  t.strictSame(costErrorsOf(intOrStringList, "self.l.all(x, type(x) == string ? x == '100%' : x == 1)"), []);
   for (const parse of ['quantity', 'ip', 'cidr'])
     t.strictSame(
       costErrorsOf({ items: stringSchema, maxItems: 2 }, `${parse}(self.l[0]) == ${parse}(self.l[1])`),
@@ -453,17 +453,17 @@ t.test('exponentially growing expressions and long strings use bounded time and 
   const evaluate = (expression: string, x = '') =>
     environment.compile(expression).evaluate((name) => (name === 'x' ? x : undefined), { limit: 1_000_000 });
   /** Binds a0 to a short list, and each further variable to a value that contains the previous one twice. */
-  const doubled = (grow: (before: string) => string, result: string) => {
+  const doublingExpression = (grow: (before: string) => string, result: string) => {
     const bindPrefixes = Array.from({ length: 40 }, (_, index) => `cel.bind(a${index + 1}, ${grow(`a${index}`)}, `);
     return `cel.bind(a0, [1, 1], ${bindPrefixes.join('')}${result}${')'.repeat(41)}`;
   };
   const before = process.cpuUsage();
   t.equal(evaluate(`optional.of(1)${'.optMap(v, v + 1)'.repeat(12)}.value()`), 13n);
   t.throws(
-    () => evaluate(doubled((operand) => `${operand} + ${operand}`, 'size(a40)')),
+    () => evaluate(doublingExpression((operand) => `${operand} + ${operand}`, 'size(a40)')),
     /cost limit exceeded/,
   );
-  const nested = doubled((operand) => `[dyn(${operand}), dyn(${operand})]`, "'%s'.format([a40])");
+  const nested = doublingExpression((operand) => `[dyn(${operand}), dyn(${operand})]`, "'%s'.format([a40])");
   t.throws(() => evaluate(nested), /values with more than 5000000 parts/);
   t.throws(() => environment.compile(`1${' + 1'.repeat(20_000)}`), CompileError);
   const long = 200_000;

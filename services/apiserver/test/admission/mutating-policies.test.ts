@@ -1,13 +1,13 @@
 import t from 'tap';
 import { eventually, pick, type TestServer } from '../harness.js';
-import { codeAndMessage, hook, maps, mutating, patchOf, withHooks } from './webhook-support.js';
+import { codeAndMessage, makeWebhook, maps, mutating, patchOf, withHooks } from './webhook-support.js';
 
 const atomicError =
   'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
 
 const registration = '/apis/admissionregistration.k8s.io/v1';
 const ruleForCreates = { apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE'] };
-const hpas = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers';
+const hpasPath = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers';
 const label = (key: string, value: string) =>
   `Object{metadata: Object.metadata{labels: {"${key}": ${value}}}}`;
 /** Appends a letter to the value of `seen`, so that it shows the order and number of calls. */
@@ -15,16 +15,16 @@ const appendToSeen = (letter: string) =>
   `Object{data: {"seen": (has(object.data) && has(object.data.seen) ? object.data.seen : "") + "${letter}"}}`;
 const scaleTargetRef = { kind: 'Deployment', name: 'web', apiVersion: 'apps/v1' };
 const cpuTarget = { type: 'Utilization', averageUtilization: 50 };
-const denied = (binding: string) => `403 policy '${binding}' with binding '${binding}' denied request:`;
+const denialPrefix = (binding: string) => `403 policy '${binding}' with binding '${binding}' denied request:`;
 
 interface PolicyCase {
   readonly name: string;
   /**
-   * Policy specs by name; `does` holds the mutation expressions. Each policy has one binding of the same
+   * Policy specs by name; `expressions` holds the mutation expressions. Each policy has one binding of the same
    * name.
    */
   readonly policies: Readonly<
-    Record<string, { readonly does: string | readonly string[]; readonly [overrides: string]: unknown }>
+    Record<string, { readonly expressions: string | readonly string[]; readonly [overrides: string]: unknown }>
   >;
   readonly binding?: object;
   readonly path?: string;
@@ -42,8 +42,8 @@ const policyCases: readonly PolicyCase[] = [
   {
     name: 'policies run in the order of their names, and each sees the changes of the earlier ones',
     policies: {
-      'order-b': { does: appendToSeen('b') },
-      'order-a': { does: [appendToSeen('a'), appendToSeen('A')] },
+      'order-b': { expressions: appendToSeen('b') },
+      'order-a': { expressions: [appendToSeen('a'), appendToSeen('A')] },
     },
     resultPath: 'data.seen',
     result: 'aAb',
@@ -51,12 +51,12 @@ const policyCases: readonly PolicyCase[] = [
   {
     name: 'conditions see the changes of earlier policies',
     policies: {
-      'condition-a': { does: label('env', '"prod"') },
+      'condition-a': { expressions: label('env', '"prod"') },
       'condition-b': {
-        does: appendToSeen('b'),
+        expressions: appendToSeen('b'),
         matchConditions: [{ name: 'prod', expression: 'object.metadata.labels.?env.orValue("") == "prod"' }],
       },
-      'condition-c': { does: appendToSeen('c'), matchConditions: [{ name: 'never', expression: 'false' }] },
+      'condition-c': { expressions: appendToSeen('c'), matchConditions: [{ name: 'never', expression: 'false' }] },
     },
     resultPath: 'data.seen',
     result: 'b',
@@ -64,9 +64,9 @@ const policyCases: readonly PolicyCase[] = [
   {
     name: 'a policy with IfNeeded runs again after a later change, one with Never does not',
     policies: {
-      'again-a': { does: appendToSeen('a'), reinvocationPolicy: 'IfNeeded' },
-      'again-b': { does: appendToSeen('b') },
-      'again-c': { does: label('done', '"yes"'), reinvocationPolicy: 'IfNeeded' },
+      'again-a': { expressions: appendToSeen('a'), reinvocationPolicy: 'IfNeeded' },
+      'again-b': { expressions: appendToSeen('b') },
+      'again-c': { expressions: label('done', '"yes"'), reinvocationPolicy: 'IfNeeded' },
     },
     resultPath: 'data.seen',
     result: 'aba',
@@ -75,7 +75,7 @@ const policyCases: readonly PolicyCase[] = [
     name: 'variables, parameters, the namespace and the rights of the user',
     policies: {
       values: {
-        does: 'Object{data: {"all": variables.both + string(authorizer.requestResource.check("create").allowed())}}',
+        expressions: 'Object{data: {"all": variables.both + string(authorizer.requestResource.check("create").allowed())}}',
         paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },
         variables: [
           { name: 'both', expression: 'params.data.x + namespaceObject.metadata.name + request.operation' },
@@ -88,27 +88,27 @@ const policyCases: readonly PolicyCase[] = [
   },
   {
     name: 'parameters are missing',
-    policies: { unbound: { does: appendToSeen('a'), paramKind: { apiVersion: 'v1', kind: 'ConfigMap' } } },
+    policies: { unbound: { expressions: appendToSeen('a'), paramKind: { apiVersion: 'v1', kind: 'ConfigMap' } } },
     binding: { paramRef: { name: 'nobody', parameterNotFoundAction: 'Deny' } },
-    result: `${denied('unbound')} failed to configure binding: no params found for policy binding with \`Deny\` parameterNotFoundAction`,
+    result: `${denialPrefix('unbound')} failed to configure binding: no params found for policy binding with \`Deny\` parameterNotFoundAction`,
   },
   {
     name: 'an error rejects the request',
-    policies: { broken: { does: 'Object{data: {"a": object.none}}' } },
-    result: `${denied('broken')} expression 'Object{data: {"a": object.none}}' resulted in error: no such key: none`,
+    policies: { broken: { expressions: 'Object{data: {"a": object.none}}' } },
+    result: `${denialPrefix('broken')} expression 'Object{data: {"a": object.none}}' resulted in error: no such key: none`,
   },
   {
     name: 'an error in a condition rejects the request',
     policies: {
-      unclear: { does: appendToSeen('a'), matchConditions: [{ name: 'c', expression: 'object.none' }] },
+      unclear: { expressions: appendToSeen('a'), matchConditions: [{ name: 'c', expression: 'object.none' }] },
     },
-    result: `${denied('unclear')} expression 'object.none' resulted in error: no such key: none`,
+    result: `${denialPrefix('unclear')} expression 'object.none' resulted in error: no such key: none`,
   },
   {
     name: 'an ignored error skips one mutation',
     policies: {
       ignored: {
-        does: [appendToSeen('a'), 'Object{data: {"a": object.none}}', appendToSeen('b')],
+        expressions: [appendToSeen('a'), 'Object{data: {"a": object.none}}', appendToSeen('b')],
         failurePolicy: 'Ignore',
       },
     },
@@ -119,7 +119,7 @@ const policyCases: readonly PolicyCase[] = [
     name: 'a policy for another version of the resource',
     policies: {
       version: {
-        does: 'Object{spec: Object.spec{targetCPUUtilizationPercentage: object.spec.targetCPUUtilizationPercentage + 20}}',
+        expressions: 'Object{spec: Object.spec{targetCPUUtilizationPercentage: object.spec.targetCPUUtilizationPercentage + 20}}',
         matchConstraints: {
           resourceRules: [
             { ...ruleForCreates, apiGroups: ['autoscaling'], apiVersions: ['v1'], resources: ['*'] },
@@ -127,7 +127,7 @@ const policyCases: readonly PolicyCase[] = [
         },
       },
     },
-    path: hpas,
+    path: hpasPath,
     body: {
       spec: {
         scaleTargetRef,
@@ -140,7 +140,7 @@ const policyCases: readonly PolicyCase[] = [
   },
   {
     name: 'the name cannot change',
-    policies: { renames: { does: 'Object{metadata: Object.metadata{name: "other", labels: {"a": "b"}}}' } },
+    policies: { renames: { expressions: 'Object{metadata: Object.metadata{name: "other", labels: {"a": "b"}}}' } },
     resultPath: 'metadata.name',
     result: 'row-9',
   },
@@ -148,7 +148,7 @@ const policyCases: readonly PolicyCase[] = [
     name: 'webhooks see the changes of policies, and policies with IfNeeded those of webhooks',
     policies: {
       'hooked-a': {
-        does: 'Object{data: {"copy": object.data.?hook.orValue("none")}}',
+        expressions: 'Object{data: {"copy": object.data.?hook.orValue("none")}}',
         reinvocationPolicy: 'IfNeeded',
       },
     },
@@ -175,11 +175,11 @@ t.test('mutating policies apply through their bindings', async (t) => {
   await createObject(maps, { metadata: { name: 'params' }, data: { x: 'p' } });
   await createObject(mutating, {
     metadata: { name: 'test' },
-    webhooks: [hook('copies', { objectSelector: { matchLabels: { row: '10' } } })],
+    webhooks: [makeWebhook('copies', { objectSelector: { matchLabels: { row: '10' } } })],
   });
   for (const [caseIndex, { policies, binding }] of policyCases.entries())
-    for (const [name, { does, ...overrides }] of Object.entries(policies)) {
-      const mutations = [does].flat().map((expression) => ({
+    for (const [name, { expressions, ...overrides }] of Object.entries(policies)) {
+      const mutations = [expressions].flat().map((expression) => ({
         patchType: 'ApplyConfiguration',
         applyConfiguration: { expression },
       }));
@@ -303,6 +303,6 @@ t.test('a policy for v1 of a custom resource also mutates updates through v2', a
   await eventually('the policy is in effect', async () => (await update()).at('spec.size') === 6);
   t.equal((await update()).at('apiVersion'), 'example.com/v2');
   await policy('tags', 'Object{spec: Object.spec{tags: ["a"]}}');
-  const expectedError = `${denied('tags')} ${atomicError}: .spec.tags`;
+  const expectedError = `${denialPrefix('tags')} ${atomicError}: .spec.tags`;
   await eventually('atomic lists are refused', async () => codeAndMessage(await update()) === expectedError);
 });

@@ -12,7 +12,7 @@ function kindOf(group: string, kind: string): KindInfo {
   return kindInfo;
 }
 
-const deployment = (): KubeObject => ({
+const makeDeployment = (): KubeObject => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'web', labels: { app: 'web' } },
@@ -35,7 +35,7 @@ const atomicError =
   'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
 const conversionError = 'error applying patch: failed to convert patch object to typed object';
 
-const eleven = '[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]';
+const elevenItemList = '[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]';
 
 /**
  * Each case is [title, expression, path in the mutated object, expected value]. The path 'error' selects the
@@ -43,7 +43,7 @@ const eleven = '[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]';
  */
 const mutations: readonly (readonly [string, string, string, unknown])[] = [
   ['a calculated field', 'Object{spec: Object.spec{replicas: object.spec.replicas + 1}}', 'spec.replicas', 3],
-  ['no fields', 'Object{}', '', deployment()],
+  ['no fields', 'Object{}', '', makeDeployment()],
   [
     'a map keeps its other keys',
     'Object{metadata: Object.metadata{labels: {"a/b": "c"}}}',
@@ -186,7 +186,7 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
   ['no list', 'true ? JSONPatch{} : JSONPatch{}', 'error', 'must evaluate to Object but got JSONPatch'],
   [
     'a result that is larger than any object',
-    `Object{data: ${eleven}.map(a, ${eleven}.map(b, ${eleven}.map(c, "${'x'.repeat(5_000)}")))}`,
+    `Object{data: ${elevenItemList}.map(a, ${elevenItemList}.map(b, ${elevenItemList}.map(c, "${'x'.repeat(5_000)}")))}`,
     'error',
     'values with more than 5000000 parts',
   ],
@@ -195,7 +195,7 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
 const isPatch = (text: string) => text.startsWith('[') || text.startsWith('has(');
 
 function outcome(expression: string): unknown {
-  const object = deployment();
+  const object = makeDeployment();
   const mutation = isPatch(expression)
     ? { patchType: 'JSONPatch', jsonPatch: { expression } }
     : { patchType: 'ApplyConfiguration', applyConfiguration: { expression } };

@@ -21,7 +21,7 @@ async function send(
   fields = '',
   user: UserInfo = admin,
 ): Promise<string> {
-  const [path = '', dry] = target.split('?');
+  const [path = '', dryRunSuffix] = target.split('?');
   const [body] = parseDocuments(`{${fields.replace(/\s+/g, ' ')}}`);
   const headers = {
     'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
@@ -30,7 +30,7 @@ async function send(
     body,
     headers,
     user,
-    query: dry ? { dryRun: 'All' } : {},
+    query: dryRunSuffix ? { dryRun: 'All' } : {},
   });
   return `${response.code} ${response.headers.warning ?? ''}${response.at('message') ?? response.text}`;
 }

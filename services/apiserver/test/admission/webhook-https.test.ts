@@ -13,13 +13,13 @@ import { eventually, readyServer } from '../harness.js';
 /** Calls a real HTTPS server, whose certificate is signed by a CA that the test creates. */
 t.test('a webhook is called over HTTPS, and must have a valid certificate', async (t) => {
   const world = createRealWorld({ host: 'webhook-test' });
-  const directory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
+  const pkiDirectory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
   const otherCaDirectory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
   t.teardown(() => {
-    for (const folder of [directory, otherCaDirectory]) rmSync(folder, { recursive: true, force: true });
+    for (const folder of [pkiDirectory, otherCaDirectory]) rmSync(folder, { recursive: true, force: true });
   });
   const subject = { name: 'hook', hosts: ['hook.default.svc'], commonName: 'hook', organizations: [] };
-  await ensurePki(world, directory, [subject]);
+  await ensurePki(world, pkiDirectory, [subject]);
   await ensurePki(world, otherCaDirectory, [subject]);
   const readPem = (folder: string, file: string) => readFileSync(join(folder, file), 'utf8');
   const receivedRequests: {
@@ -28,7 +28,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
     readonly body: string;
   }[] = [];
   const server = createServer(
-    { key: readPem(directory, 'hook.key'), cert: readPem(directory, 'hook.crt') },
+    { key: readPem(pkiDirectory, 'hook.key'), cert: readPem(pkiDirectory, 'hook.crt') },
     (request, response) => {
       let body = '';
       request.on('data', (piece) => {
@@ -49,7 +49,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   });
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
-  const caPem = readPem(directory, 'ca.crt');
+  const caPem = readPem(pkiDirectory, 'ca.crt');
   const makeTarget = (path: string, overrides: object = {}) => ({
     url: `https://hook.default.svc:443${path}`,
     connectTo: { host: '127.0.0.1', port },
@@ -74,7 +74,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
     { code: 200 },
     'a connection that was just closed is replaced',
   );
-  await callWebhook(makeTarget('//check', { caPem: readPem(directory, 'hook.crt') }), '{}');
+  await callWebhook(makeTarget('//check', { caPem: readPem(pkiDirectory, 'hook.crt') }), '{}');
   t.equal(
     receivedRequests.at(-1)?.path,
     '/check',
@@ -116,11 +116,11 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
 
 t.test('the apiserver calls webhooks that run in a separate process', async (t) => {
   const world = createRealWorld({ host: 'webhook-test' });
-  const directory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
-  t.teardown(() => rmSync(directory, { recursive: true, force: true }));
+  const pkiDirectory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
+  t.teardown(() => rmSync(pkiDirectory, { recursive: true, force: true }));
   const hosts = ['127.0.0.1', 'localhost'];
-  await ensurePki(world, directory, [{ name: 'hook', hosts, commonName: 'hook', organizations: [] }]);
-  const pkiPath = (name: string) => join(directory, name);
+  await ensurePki(world, pkiDirectory, [{ name: 'hook', hosts, commonName: 'hook', organizations: [] }]);
+  const pkiPath = (name: string) => join(pkiDirectory, name);
   const main = fileURLToPath(new URL('webhook-main.js', import.meta.url));
   const child = spawn(process.execPath, [main, pkiPath('hook.key'), pkiPath('hook.crt')], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -158,9 +158,9 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
     );
     return true;
   });
-  const good = await createConfigMap('good', {});
-  t.equal(good.code, 201, String(good.at('message')));
-  t.strictSame(good.at('metadata.annotations'), { 'hooks.example.com/seen': 'yes' });
+  const acceptedResponse = await createConfigMap('good', {});
+  t.equal(acceptedResponse.code, 201, String(acceptedResponse.at('message')));
+  t.strictSame(acceptedResponse.at('metadata.annotations'), { 'hooks.example.com/seen': 'yes' });
   child.kill('SIGKILL');
   await eventually('nobody answers', async () => {
     const response = await createConfigMap('good', {});

@@ -3,7 +3,7 @@ import { type ApiResult, eventually, pick, type TestServer } from '../harness.js
 import {
   configureWebhooks,
   codeAndMessage,
-  hook,
+  makeWebhook,
   mutating,
   patchOf,
   rules,
@@ -23,11 +23,11 @@ t.test('webhooks receive CONNECT requests with their options', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
   await configureWebhooks(server, validating, [
-    hook('connects', {
+    makeWebhook('connects', {
       rules: rules(['pods/*', 'nodes/proxy'], ['CONNECT']),
       matchConditions: [{ name: 'm', expression: 'request.operation == "CONNECT"' }],
     }),
-    hook('labelled', { rules: rules(['pods/*']), objectSelector: { matchLabels: { app: 'x' } } }),
+    makeWebhook('labelled', { rules: rules(['pods/*']), objectSelector: { matchLabels: { app: 'x' } } }),
   ]);
   const cases: readonly (readonly [string, Readonly<Record<string, string>>, object])[] = [
     [
@@ -84,13 +84,13 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   const { server, hooks } = await withHooks();
   const { call } = server;
   const containers = [{ name: 'c', image: 'busybox' }];
-  const deployments = '/apis/apps/v1/namespaces/default/deployments';
+  const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
   const labels = { app: 'web' };
   const createResponses = [
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'n1' } } }),
     await call('POST', podsPath, { body: { metadata: { name: 'web' }, spec: { containers } } }),
     await call('POST', podsPath, { body: { metadata: { name: 'other' }, spec: { containers } } }),
-    await call('POST', deployments, {
+    await call('POST', deploymentsPath, {
       body: {
         metadata: { name: 'web' },
         spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } },
@@ -99,9 +99,9 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   ];
   for (const response of createResponses) t.equal(response.code, 201, codeAndMessage(response));
   const matchAll = { rules: rules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
-  await configureWebhooks(server, validating, [hook('sees', matchAll)]);
+  await configureWebhooks(server, validating, [makeWebhook('sees', matchAll)]);
   await call('POST', mutating, {
-    body: { metadata: { name: 'test' }, webhooks: [hook('changes', matchAll)] },
+    body: { metadata: { name: 'test' }, webhooks: [makeWebhook('changes', matchAll)] },
   });
   const target = { kind: 'Node', name: 'n1' };
   const scale = { metadata: { name: 'web' }, spec: { replicas: 3 } };
@@ -112,7 +112,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   );
   await eventually('both webhooks are called', async () => {
     hooks.calls.length = 0;
-    await call('PUT', `${deployments}/web/scale`, { body: scale, query: { dryRun: 'All' } });
+    await call('PUT', `${deploymentsPath}/web/scale`, { body: scale, query: { dryRun: 'All' } });
     return hooks.calledPaths().join() === '/changes,/sees';
   });
   const annotations = { seen: 'yes' };
@@ -138,7 +138,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
     ],
     [
       'PUT',
-      `${deployments}/web/scale`,
+      `${deploymentsPath}/web/scale`,
       scale,
       {
         kind: { group: 'autoscaling', version: 'v1', kind: 'Scale' },
@@ -174,7 +174,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
     t.strictSame(hooks.calledPaths(), ['/changes', '/sees'], `${path}: each webhook is called once`);
     t.match(hooks.calls[1]?.request, request, path);
   }
-  t.equal((await call('GET', `${deployments}/web`)).at('spec.replicas'), 4);
+  t.equal((await call('GET', `${deploymentsPath}/web`)).at('spec.replicas'), 4);
   t.match((await call('GET', `${podsPath}/other`)).json, { metadata: { annotations }, spec: { nodeName: 'n1' } });
   hooks.handlers.set('/sees', () => ({ allowed: false, status: { message: 'no' } }));
   const rejection = await call('POST', `${podsPath}/other/eviction`, { body: { metadata: { name: 'other' } } });
@@ -185,7 +185,7 @@ t.test("webhooks receive the client's create, update and delete options", async 
   const { server, hooks } = await withHooks();
   const { call } = server;
   const maps = '/api/v1/namespaces/default/configmaps';
-  await configureWebhooks(server, validating, [hook('options')]);
+  await configureWebhooks(server, validating, [makeWebhook('options')]);
   await call('POST', maps, {
     body: { metadata: { name: 'a' } },
     query: { fieldManager: 'me', fieldValidation: 'Strict' },
@@ -219,12 +219,12 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
     { apiGroups: ['autoscaling'], apiVersions: [version], operations: ['*'], resources: ['*'] },
   ];
   await configureWebhooks(server, validating, [
-    hook('equivalent', { rules: rulesForVersion('v1'), matchPolicy: 'Equivalent' }),
-    hook('exact', { rules: rulesForVersion('v1'), matchPolicy: 'Exact' }),
-    hook('unknown', { rules: rulesForVersion('v2beta2'), matchPolicy: 'Equivalent' }),
+    makeWebhook('equivalent', { rules: rulesForVersion('v1'), matchPolicy: 'Equivalent' }),
+    makeWebhook('exact', { rules: rulesForVersion('v1'), matchPolicy: 'Exact' }),
+    makeWebhook('unknown', { rules: rulesForVersion('v2beta2'), matchPolicy: 'Equivalent' }),
   ]);
   await call('POST', mutating, {
-    body: { metadata: { name: 'test' }, webhooks: [hook('mutates', { rules: rulesForVersion('v1') })] },
+    body: { metadata: { name: 'test' }, webhooks: [makeWebhook('mutates', { rules: rulesForVersion('v1') })] },
   });
   hooks.handlers.set('/mutates', () =>
     patchOf([{ op: 'replace', path: '/spec/targetCPUUtilizationPercentage', value: 70 }]),

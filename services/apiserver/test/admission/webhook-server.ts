@@ -19,12 +19,12 @@ export interface WebhookServer {
 export async function startWebhook(
   respond: (body: unknown) => { readonly code?: number; readonly body: unknown },
 ): Promise<WebhookServer> {
-  const directory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
+  const pkiDirectory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
   const hosts = ['localhost', '127.0.0.1'];
-  await ensurePki(createRealWorld({ host: 'webhook-test' }), directory, [
+  await ensurePki(createRealWorld({ host: 'webhook-test' }), pkiDirectory, [
     { name: 'hook', hosts, commonName: 'hook', organizations: [] },
   ]);
-  const readPkiFile = (name: string) => readFileSync(join(directory, name));
+  const readPkiFile = (name: string) => readFileSync(join(pkiDirectory, name));
   let port = 0;
   let server: Server | undefined;
   const open = async () => {
@@ -57,7 +57,7 @@ export async function startWebhook(
     open,
     remove: async () => {
       await close();
-      rmSync(directory, { recursive: true, force: true });
+      rmSync(pkiDirectory, { recursive: true, force: true });
     },
   };
 }

@@ -48,7 +48,7 @@ export const patchOf = (patch: readonly object[]) => ({
 export const rules = (resources: readonly string[], operations: readonly string[] = ['*']) => [
   { apiGroups: ['*'], apiVersions: ['*'], operations, resources },
 ];
-export const hook = (name: string, overrides: object = {}) => ({
+export const makeWebhook = (name: string, overrides: object = {}) => ({
   name: `${name}.example.com`,
   clientConfig: { url: `https://hooks.example.com/${name}` },
   rules: rules(['configmaps']),
@@ -80,7 +80,7 @@ export async function withHooks(): Promise<{ server: TestServer; hooks: FakeWebh
  * A webhook that matches only a probe object. Once this webhook is called, the test knows that the server has
  * received the configuration.
  */
-const probeWebhook = hook('heard', { objectSelector: { matchLabels: { heard: 'x' } } });
+const probeWebhook = makeWebhook('heard', { objectSelector: { matchLabels: { heard: 'x' } } });
 
 async function waitForProbe(
   { call }: TestServer,

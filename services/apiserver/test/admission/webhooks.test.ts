@@ -3,7 +3,7 @@ import { eventually, pick, readyServer } from '../harness.js';
 import {
   configureWebhooks,
   codeAndMessage,
-  hook,
+  makeWebhook,
   maps,
   mutating,
   patchOf,
@@ -15,15 +15,15 @@ import {
 t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
-  await configureWebhooks(server, validating, [hook('check', { timeoutSeconds: 3 })]);
+  await configureWebhooks(server, validating, [makeWebhook('check', { timeoutSeconds: 3 })]);
   hooks.handlers.set('/check', ({ object }) =>
     pick(object, 'data.bad') === undefined
       ? { allowed: true, warnings: ['looked at it'] }
       : { allowed: false, status: { code: 403, message: 'no bad things', reason: 'Forbidden' } },
   );
-  const good = await call('POST', maps, { body: { metadata: { name: 'good' }, data: { a: 'b' } } });
-  t.equal(good.code, 201, codeAndMessage(good));
-  t.match(good.headers.warning ?? '', /looked at it/);
+  const acceptedResponse = await call('POST', maps, { body: { metadata: { name: 'good' }, data: { a: 'b' } } });
+  t.equal(acceptedResponse.code, 201, codeAndMessage(acceptedResponse));
+  t.match(acceptedResponse.headers.warning ?? '', /looked at it/);
   const [firstCall] = hooks.calls;
   t.equal(firstCall?.target.url, 'https://hooks.example.com/check?timeout=3s');
   t.equal(firstCall?.target.timeoutMs, 3_000);
@@ -44,8 +44,8 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
   t.equal(deniedResponse.at('reason'), 'Forbidden');
   t.equal((await call('GET', `${maps}/bad`)).code, 404);
   hooks.handlers.set('/check', () => ({ allowed: false }));
-  const gone = await call('DELETE', `${maps}/good`);
-  t.equal(codeAndMessage(gone), '400 admission webhook "check.example.com" denied the request without explanation');
+  const deleteResponse = await call('DELETE', `${maps}/good`);
+  t.equal(codeAndMessage(deleteResponse), '400 admission webhook "check.example.com" denied the request without explanation');
   t.match(hooks.calls.at(-1)?.request, {
     operation: 'DELETE',
     object: null,
@@ -55,7 +55,7 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
 
 t.test("an invalid webhook response gets Kubernetes' error message", async (t) => {
   const { server, hooks } = await withHooks();
-  await configureWebhooks(server, mutating, [hook('a')]);
+  await configureWebhooks(server, mutating, [makeWebhook('a')]);
   const cases = [
     ['', '0-length response with status code: 200'],
     ["{'a': 1}", "invalid character '\\'' looking for beginning of object key string"],
@@ -84,7 +84,7 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
 t.test("a webhook's selector sees earlier mutations, and v1beta1 reviews are supported", async (t) => {
   const { server, hooks } = await withHooks();
   const later = { objectSelector: { matchLabels: { a: 'b' } }, admissionReviewVersions: ['v1beta1', 'v1'] };
-  await configureWebhooks(server, mutating, [hook('a'), hook('b', later)]);
+  await configureWebhooks(server, mutating, [makeWebhook('a'), makeWebhook('b', later)]);
   hooks.handlers.set('/a', () => patchOf([{ op: 'add', path: '/metadata/labels', value: { a: 'b' } }]));
   hooks.handlers.set('/b', () =>
     JSON.stringify({ response: patchOf([{ op: 'add', path: '/metadata/name', value: 'renamed' }]) }),
@@ -101,13 +101,13 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
     await call('POST', '/api/v1/namespaces', { body: { metadata: { name, labels } } });
   }
   await configureWebhooks(server, validating, [
-    hook('creates', { rules: rules(['configmaps'], ['CREATE']) }),
-    hook('others', { rules: rules(['secrets', 'configmaps/status']) }),
-    hook('everything', { rules: rules(['*/*']) }),
-    hook('team', { namespaceSelector: { matchLabels: { team: 'inside' } } }),
-    hook('labelled', { objectSelector: { matchLabels: { look: 'yes' } } }),
-    hook('cluster', { rules: [{ ...rules(['*'])[0], scope: 'Cluster' }] }),
-    hook('condition', {
+    makeWebhook('creates', { rules: rules(['configmaps'], ['CREATE']) }),
+    makeWebhook('others', { rules: rules(['secrets', 'configmaps/status']) }),
+    makeWebhook('everything', { rules: rules(['*/*']) }),
+    makeWebhook('team', { namespaceSelector: { matchLabels: { team: 'inside' } } }),
+    makeWebhook('labelled', { objectSelector: { matchLabels: { look: 'yes' } } }),
+    makeWebhook('cluster', { rules: [{ ...rules(['*'])[0], scope: 'Cluster' }] }),
+    makeWebhook('condition', {
       matchConditions: [
         { name: 'not-mine', expression: 'request.userInfo.username != "reader"' },
         { name: 'size', expression: 'has(object.data) && size(object.data) > 1' },
@@ -148,8 +148,8 @@ t.test('failurePolicy applies if a match condition fails', async (t) => {
   const { server, hooks } = await withHooks();
   const withCondition = (expression: string) => ({ matchConditions: [{ name: 'c', expression }] });
   await configureWebhooks(server, validating, [
-    hook('lenient', { ...withCondition('object.none'), failurePolicy: 'Ignore' }),
-    hook('strict', withCondition('object.metadata.name == "b" && object.none')),
+    makeWebhook('lenient', { ...withCondition('object.none'), failurePolicy: 'Ignore' }),
+    makeWebhook('strict', withCondition('object.metadata.name == "b" && object.none')),
   ]);
   const createConfigMap = (name: string) => server.call('POST', maps, { body: { metadata: { name } } });
   t.equal((await createConfigMap('a')).code, 201);
@@ -163,7 +163,7 @@ t.test('failurePolicy applies if a match condition fails', async (t) => {
 t.test('failurePolicy applies if a webhook does not respond', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
-  await configureWebhooks(server, validating, [hook('strict')]);
+  await configureWebhooks(server, validating, [makeWebhook('strict')]);
   const createConfigMap = (name: string) => call('POST', maps, { body: { metadata: { name } } });
   const cases: readonly [string, () => Error | string, RegExp][] = [
     [
@@ -191,7 +191,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
     t.match(String(response.at('message')), expectedError, name);
   }
   const metadata = (await call('GET', `${validating}/test`)).at('metadata');
-  const body = { metadata, webhooks: [hook('strict', { failurePolicy: 'Ignore' })] };
+  const body = { metadata, webhooks: [makeWebhook('strict', { failurePolicy: 'Ignore' })] };
   const updateResponse = await call('PUT', `${validating}/test`, { body });
   t.equal(updateResponse.code, 200, codeAndMessage(updateResponse));
   await eventually('passed over', async () => (await createConfigMap('m')).code === 201);
@@ -199,7 +199,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
 
 t.test('a webhook without side effects is called for a dry run, with dryRun set', async (t) => {
   const { server, hooks } = await withHooks();
-  await configureWebhooks(server, validating, [hook('pure')]);
+  await configureWebhooks(server, validating, [makeWebhook('pure')]);
   const createConfigMap = () =>
     server.call('POST', maps, { body: { metadata: { name: 'dry' } }, query: { dryRun: 'All' } });
   t.equal((await createConfigMap()).code, 201);
@@ -212,8 +212,8 @@ t.test('mutating webhooks run in order, and are called again after later changes
   const podsPath = '/api/v1/namespaces/default/pods';
   const onPodCreate = { rules: rules(['pods'], ['CREATE']) };
   await configureWebhooks(server, mutating, [
-    hook('first', { ...onPodCreate, reinvocationPolicy: 'IfNeeded' }),
-    hook('second', onPodCreate),
+    makeWebhook('first', { ...onPodCreate, reinvocationPolicy: 'IfNeeded' }),
+    makeWebhook('second', onPodCreate),
   ]);
   const label = (name: string) => ({ op: 'add', path: `/metadata/labels/${name}`, value: 'yes' });
   hooks.handlers.set('/first', () =>
@@ -260,7 +260,7 @@ t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the
   });
   const service = { namespace: 'default', name: 'hook', path: '/check' };
   const caBundle = btoa(server.caPem);
-  await configureWebhooks(server, validating, [hook('x', { clientConfig: { service, caBundle } })]);
+  await configureWebhooks(server, validating, [makeWebhook('x', { clientConfig: { service, caBundle } })]);
   t.equal((await call('POST', maps, { body: { metadata: { name: 'served' } } })).code, 201);
   t.match(hooks.calls[0]?.target, {
     url: 'https://hook.default.svc:443/check?timeout=10s',
@@ -278,7 +278,7 @@ t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the
 t.test('a configuration with an expression that does not compile is refused', async (t) => {
   const { server } = await withHooks();
   const matchConditions = [{ name: 'x', expression: 'object.' }];
-  const body = { metadata: { name: 'x' }, webhooks: [hook('x', { matchConditions })] };
+  const body = { metadata: { name: 'x' }, webhooks: [makeWebhook('x', { matchConditions })] };
   t.match(
     codeAndMessage(await server.call('POST', validating, { body })),
     /^422 .*webhooks\[0\].matchConditions\[0\].expression: Invalid value: "object.": compilation failed: /,
@@ -289,12 +289,12 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
   const { server, hooks } = await withHooks();
   const { call } = server;
   const group = 'hooked.example.com';
-  const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+  const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
   const schema = { openAPIV3Schema: { type: 'object' } };
   const versions = [{ name: 'v1', served: true, storage: true, schema }];
   const names = { plural: 'tabs', kind: 'Tab' };
   const body = { metadata: { name: `tabs.${group}` }, spec: { group, scope: 'Cluster', names, versions } };
-  await call('POST', definitions, { body });
+  await call('POST', crdsPath, { body });
   const tabs = `/apis/${group}/v1/tabs`;
   await eventually('served', async () => (await call('GET', tabs)).code === 200);
   t.equal(
@@ -308,12 +308,12 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
     200,
     'a built-in RuntimeClass is deleted, so the next apiserver must recreate it',
   );
-  await configureWebhooks(server, validating, [hook('down', { rules: rules(['runtimeclasses', 'tabs']) })]);
+  await configureWebhooks(server, validating, [makeWebhook('down', { rules: rules(['runtimeclasses', 'tabs']) })]);
   hooks.handlers.set('/down', () => new Error('connect ECONNREFUSED'));
   t.equal((await call('DELETE', `${tabs}/a`)).code, 500);
   const later = await readyServer(server.store, 'apiserver-1', undefined, { callWebhook: hooks.call });
   t.teardown(() => later.stop());
   t.equal((await later.call('GET', runtime)).code, 200);
-  await call('DELETE', `${definitions}/tabs.${group}`);
-  await eventually('gone', async () => (await call('GET', `${definitions}/tabs.${group}`)).code === 404);
+  await call('DELETE', `${crdsPath}/tabs.${group}`);
+  await eventually('gone', async () => (await call('GET', `${crdsPath}/tabs.${group}`)).code === 404);
 });

@@ -65,10 +65,10 @@ t.test('HTTPS and wire requests are audited, and requests succeed even if the au
   };
   const wire = connectApiserver(context, { addresses: [apiserver.address], tls });
   const url = `https://127.0.0.1:${apiserver.secureAddress.port}`;
-  const https = httpsTransport({ url, tls: { ca: tls.caPem }, userAgent: 'test', toConnectionError: (error) => error });
+  const httpsClient = httpsTransport({ url, tls: { ca: tls.caPem }, userAgent: 'test', toConnectionError: (error) => error });
   for (const [transport, username, userAgent] of [
     [wire, admin.name, 'kube-scheduler/'],
-    [https, 'system:anonymous', 'test'],
+    [httpsClient, 'system:anonymous', 'test'],
   ] as const) {
     const { headers } = await transport.request({ method: 'GET', path: '/livez/ping' });
     await transport.request({ method: 'GET', path: '/api', headers: { authorization: 'Bearer wrong' } });

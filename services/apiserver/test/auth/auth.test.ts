@@ -98,11 +98,11 @@ t.test('authorization', async (t) => {
     const body = { metadata: { name: 'b' }, roleRef, subjects };
     await call('POST', `${rbac}/namespaces/default/rolebindings`, { body });
     const asWorker = { user: user('worker') };
-    const get = (name: string, namespace = 'default') =>
+    const getConfigMap = (name: string, namespace = 'default') =>
       call('GET', `/api/v1/namespaces/${namespace}/configmaps/${name}`, asWorker);
-    await eventually('the role is known', async () => (await get('one')).code === 404);
-    t.equal((await get('two')).code, 403);
-    t.equal((await get('one', 'kube-system')).code, 403);
+    await eventually('the role is known', async () => (await getConfigMap('one')).code === 404);
+    t.equal((await getConfigMap('two')).code, 403);
+    t.equal((await getConfigMap('one', 'kube-system')).code, 403);
     const listConfigMaps = (selector: string) =>
       call('GET', '/api/v1/namespaces/default/configmaps', {
         ...asWorker,
@@ -241,12 +241,12 @@ t.test('authorization', async (t) => {
     t.equal((await writeClusterRole({ rules: escalatedRules })).code, 403);
     t.equal((await writeClusterRole({ rules: escalatedRules, aggregationRule: undefined })).code, 403);
     t.equal((await writeClusterRole({ rules })).code, 200);
-    const handWritten = await call('PATCH', `${rbac}/clusterroles/kubelab:controllers`, {
+    const ownRolePatch = await call('PATCH', `${rbac}/clusterroles/kubelab:controllers`, {
       ...manager,
       headers: { 'content-type': 'application/merge-patch+json' },
       body: { rules: escalatedRules },
     });
-    t.equal(handWritten.code, 403, 'the controller cannot extend its own role');
+    t.equal(ownRolePatch.code, 403, 'the controller cannot extend its own role');
   });
 
   t.test('a binding to a missing role is reported', async (t) => {
@@ -388,10 +388,10 @@ t.test('a rule may be covered by several other rules together', async (t) => {
     verbs,
     ...(resourceNames === undefined ? {} : { resourceNames }),
   });
-  const held = [rule([''], ['pods'], ['get', 'list']), rule(['apps'], ['*'], ['*'], ['web'])];
-  t.strictSame(uncovered(held, [rule([''], ['pods'], ['list', 'get'])]), []);
-  t.equal(uncovered(held, [rule([''], ['pods'], ['*'])]).length, 1);
-  t.strictSame(uncovered(held, [rule(['apps'], ['deployments'], ['delete'], ['web'])]), []);
-  t.equal(uncovered(held, [rule(['apps'], ['deployments'], ['delete'])]).length, 1);
+  const heldRules = [rule([''], ['pods'], ['get', 'list']), rule(['apps'], ['*'], ['*'], ['web'])];
+  t.strictSame(uncovered(heldRules, [rule([''], ['pods'], ['list', 'get'])]), []);
+  t.equal(uncovered(heldRules, [rule([''], ['pods'], ['*'])]).length, 1);
+  t.strictSame(uncovered(heldRules, [rule(['apps'], ['deployments'], ['delete'], ['web'])]), []);
+  t.equal(uncovered(heldRules, [rule(['apps'], ['deployments'], ['delete'])]).length, 1);
   t.equal(uncovered([], [{ nonResourceURLs: ['/metrics'], verbs: ['get'] }]).length, 1);
 });

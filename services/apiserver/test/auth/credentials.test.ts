@@ -75,7 +75,7 @@ t.test('the request handler never sees the bearer token', async (t) => {
   if (tls === undefined) throw new Error('no certificate');
   const { messages, log, tracer } = silentTelemetry(server.world, 'apiserver', 'apiserver-9');
   const handledCalls: ApiCall[] = [];
-  const https = await serveHttps({
+  const httpsServer = await serveHttps({
     world: server.world,
     address: { host: '127.0.0.1', port: 0 },
     tls,
@@ -90,9 +90,9 @@ t.test('the request handler never sees the bearer token', async (t) => {
       return { code: 200, headers: {}, body: new Uint8Array(0) };
     },
   });
-  t.teardown(() => https.close());
+  t.teardown(() => httpsServer.close());
   const response = await sendRequest(
-    { ...server, apiserver: { ...server.apiserver, secureAddress: https.address } },
+    { ...server, apiserver: { ...server.apiserver, secureAddress: httpsServer.address } },
     '/x',
     {
       token: 'very-secret',
@@ -111,8 +111,8 @@ t.test('certificates are tried first, then tokens, then the anonymous user', asy
   const tokens = {
     authenticate: async (token: string) =>
       token === 'good'
-        ? { holds: true as const, user: bob, audiences: [] }
-        : { holds: false as const, reason: 'unknown' },
+        ? { isValid: true as const, user: bob, audiences: [] }
+        : { isValid: false as const, reason: 'unknown' },
   };
   const table: readonly (readonly [Partial<Credentials>, unknown])[] = [
     [{ certificate: ann, authorization: 'Bearer good' }, ann],

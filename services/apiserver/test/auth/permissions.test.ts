@@ -199,9 +199,9 @@ const permissionCases: PermissionCase[] = table
 
 function specOf(verb: string, target: string): object {
   if (target.startsWith('/')) return { nonResourceAttributes: { verb, path: target } };
-  const form =
+  const targetPattern =
     /^(?<group>[^/]+)\/(?<resource>[a-z]+)(\/(?<subresource>[a-z]+))?(@(?<namespace>[a-z-]+))?(#(?<name>.+))?$/;
-  const parts = form.exec(target)?.groups;
+  const parts = targetPattern.exec(target)?.groups;
   if (parts === undefined) throw new Error(`not a resource: ${target}`);
   return { resourceAttributes: { ...parts, verb, group: parts.group === '-' ? '' : parts.group } };
 }

@@ -56,8 +56,8 @@ t.test('missing rules are added, additional ones kept, and protected roles not c
   ]);
   const wider = role(['* | - | *']);
   t.equal(reconciledRole(wider, defaultRole), wider, 'a wider rule covers the wanted rules');
-  const guarded = role([], { [autoupdateAnnotation]: 'false' });
-  t.equal(reconciledRole(guarded, defaultRole), guarded);
+  const protectedRole = role([], { [autoupdateAnnotation]: 'false' });
+  t.equal(reconciledRole(protectedRole, defaultRole), protectedRole);
   t.strictSame(
     reconciledBinding(makeBinding('view', ['ann']), makeBinding('view', ['bob']))?.subjects?.map(({ name }) => name),
     ['ann', 'bob'],
@@ -80,8 +80,8 @@ t.test('permissions that an earlier release granted are revoked, and no others',
     reconciledRole(oldRole, defaultRole, withdrawn).rules,
     ['get | - | secrets', 'create | a | b'].map(parseRule),
   );
-  const guarded = role(['create get update | a | b'], { [autoupdateAnnotation]: 'false' });
-  t.equal(reconciledRole(guarded, defaultRole, withdrawn), guarded);
+  const protectedRole = role(['create get update | a | b'], { [autoupdateAnnotation]: 'false' });
+  t.equal(reconciledRole(protectedRole, defaultRole, withdrawn), protectedRole);
 
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   const firstServer = await readyServer(store);
@@ -91,13 +91,13 @@ t.test('permissions that an earlier release granted are revoked, and no others',
   const labels = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };
   t.equal((await createBinding({ metadata: { name: 'admin', labels }, subjects: [chaosSubject] })).code, 201);
   const secondServer = await readyServer(store, 'apiserver-1');
-  const get = async (name: string) => secondServer.call('GET', `${rbac}/clusterrolebindings/${name}`);
-  t.equal((await get('admin')).code, 404, 'the default binding for chaos-0 is deleted');
-  t.equal((await get('kubelab:scenarios')).code, 200);
+  const getBinding = async (name: string) => secondServer.call('GET', `${rbac}/clusterrolebindings/${name}`);
+  t.equal((await getBinding('admin')).code, 404, 'the default binding for chaos-0 is deleted');
+  t.equal((await getBinding('kubelab:scenarios')).code, 200);
   const annSubject = { ...chaosSubject, name: 'ann' };
   t.equal((await createBinding({ metadata: { name: 'admin', labels }, subjects: [chaosSubject, annSubject] })).code, 201);
   const third = await readyServer(store, 'apiserver-2');
-  t.strictSame((await get('admin')).at('subjects'), [annSubject]);
+  t.strictSame((await getBinding('admin')).at('subjects'), [annSubject]);
   for (const server of [third, secondServer, firstServer]) await server.stop();
 });
 
@@ -106,10 +106,10 @@ t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
   const firstServer = await readyServer(store);
   const { call } = firstServer;
   const merge = { 'content-type': 'application/merge-patch+json' };
-  const extra = { apiGroups: ['acme.com'], resources: ['things'], verbs: ['get'] };
+  const extraRule = { apiGroups: ['acme.com'], resources: ['things'], verbs: ['get'] };
   await call('PATCH', `${rbac}/clusterroles/system:node-proxier`, {
     headers: merge,
-    body: { rules: [extra] },
+    body: { rules: [extraRule] },
   });
   await call('PATCH', `${rbac}/clusterroles/system:kube-dns`, {
     headers: merge,
@@ -125,15 +125,15 @@ t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
     await secondServer.stop();
     await firstServer.stop();
   });
-  const get = async (path: string) => secondServer.call('GET', `${rbac}/${path}`);
+  const getRbacObject = async (path: string) => secondServer.call('GET', `${rbac}/${path}`);
   const defaultRules =
     bootstrapRoles({}).find(({ metadata }) => metadata.name === 'system:node-proxier')?.rules ?? [];
-  t.strictSame((await get('clusterroles/system:node-proxier')).at('rules'), [extra, ...defaultRules]);
-  t.strictSame((await get('clusterroles/system:kube-dns')).at('rules') ?? [], []);
-  t.equal((await get('clusterrolebindings/system:discovery')).code, 200);
-  t.match((await get('clusterrolebindings/system:basic-user')).at('subjects'), [
+  t.strictSame((await getRbacObject('clusterroles/system:node-proxier')).at('rules'), [extraRule, ...defaultRules]);
+  t.strictSame((await getRbacObject('clusterroles/system:kube-dns')).at('rules') ?? [], []);
+  t.equal((await getRbacObject('clusterrolebindings/system:discovery')).code, 200);
+  t.match((await getRbacObject('clusterrolebindings/system:basic-user')).at('subjects'), [
     { name: 'ann' },
     { name: 'system:authenticated' },
   ]);
-  await eventually('seen', async () => (await get('clusterrolebindings')).code === 200);
+  await eventually('seen', async () => (await getRbacObject('clusterrolebindings')).code === 200);
 });

@@ -157,14 +157,14 @@ t.test('tokens of service accounts', async (t) => {
     };
     const signed = (overrides: Partial<TokenClaims> = {}, key = signingKey, issuer = server.tokens.issuer) =>
       signToken(key, issuer, { ...claims, ...overrides });
-    const good = signed();
-    t.equal((await whoami(server, good)).code, 201);
-    const [jwtHeader = '', jwtPayload = '', signature = ''] = good.split('.');
+    const validToken = signed();
+    t.equal((await whoami(server, validToken)).code, 201);
+    const [jwtHeader = '', jwtPayload = '', signature = ''] = validToken.split('.');
     const base64url = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
     const publicPem = String(signingKey.publicKey.export({ type: 'spki', format: 'pem' }));
     const symmetric = `${base64url({ alg: 'HS256', kid: signingKey.kid })}.${jwtPayload}`;
     const hmac = createHmac('sha256', publicPem).update(symmetric).digest('base64url');
-    const elevated = base64url({ ...JSON.parse(Buffer.from(jwtPayload, 'base64url').toString()), sub: 'root' });
+    const forgedPayload = base64url({ ...JSON.parse(Buffer.from(jwtPayload, 'base64url').toString()), sub: 'root' });
     const table: readonly (readonly [string, string])[] = [
       ['expired', signed({ expires: nowSeconds - 1 })],
       ['not valid yet', signed({ issuedAt: nowSeconds + 300 })],
@@ -177,11 +177,11 @@ t.test('tokens of service accounts', async (t) => {
       ['unsigned', `${jwtHeader}.${jwtPayload}.`],
       ['without an algorithm', `${base64url({ alg: 'none' })}.${jwtPayload}.`],
       ['signed with the public key', `${symmetric}.${hmac}`],
-      ['with other claims', `${jwtHeader}.${elevated}.${signature}`],
-      ['cut off', good.slice(0, -8)],
-      ['with four parts', `${good}.x`],
+      ['with other claims', `${jwtHeader}.${forgedPayload}.${signature}`],
+      ['cut off', validToken.slice(0, -8)],
+      ['with four parts', `${validToken}.x`],
       ['no JSON', `a.b.c`],
-      ['very long', `${good}${'A'.repeat(12_000)}`],
+      ['very long', `${validToken}${'A'.repeat(12_000)}`],
       ['words', 'let-me-in'],
     ];
     for (const [title, token] of table) {
@@ -205,13 +205,13 @@ t.test('tokens of service accounts', async (t) => {
       user: { username: 'system:serviceaccount:default:robot', uid },
       audiences: server.tokens.audiences,
     });
-    const forVault = await requestToken(server, 'robot', { audiences: ['vault', 'db'] });
-    t.equal((await whoami(server, forVault)).code, 401, 'the token is for other audiences');
-    t.match((await review({ token: forVault, audiences: ['db', 'x'] })).status, {
+    const vaultToken = await requestToken(server, 'robot', { audiences: ['vault', 'db'] });
+    t.equal((await whoami(server, vaultToken)).code, 401, 'the token is for other audiences');
+    t.match((await review({ token: vaultToken, audiences: ['db', 'x'] })).status, {
       authenticated: true,
       audiences: ['db'],
     });
-    t.strictSame((await review({ token: forVault })).status, {
+    t.strictSame((await review({ token: vaultToken })).status, {
       user: {},
       error:
         '[invalid bearer token, token audiences ["vault" "db"] is invalid for the target audiences ' +

@@ -33,9 +33,9 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     text: string,
     options: CallOptions = {},
   ) => server.call(method, to, { body: Buffer.from(text), headers: { 'content-type': type }, ...options });
-  const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
-  const definition = JSON.stringify(crd).replaceAll('"LARGE"', large);
-  const made = await send('POST', definitions, 'application/json', definition);
+  const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+  const crdJson = JSON.stringify(crd).replaceAll('"LARGE"', large);
+  const made = await send('POST', crdsPath, 'application/json', crdJson);
   t.equal(made.code, 201, made.text);
   await eventually('served', async () => (await server.call('GET', thingsPath)).code === 200);
 
@@ -43,16 +43,16 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   const createResponse = await send('POST', thingsPath, 'application/json', text);
   t.equal(createResponse.code, 201, createResponse.text);
   t.match(createResponse.text, `"byDefault":${large}`);
-  for (const document of ['/openapi/v2', '/openapi/v3/apis/e.com/v1', definitions])
+  for (const documentPath of ['/openapi/v2', '/openapi/v3/apis/e.com/v1', crdsPath])
     t.match(
-      (await server.call('GET', document, { headers: { accept: 'application/json' } })).text,
+      (await server.call('GET', documentPath, { headers: { accept: 'application/json' } })).text,
       `"default":${large}`,
-      document,
+      documentPath,
     );
   const yaml = `apiVersion: e.com/v1\nkind: Thing\nmetadata: {name: b}\nspec: {id: ${large}}\n`;
   t.equal((await send('POST', thingsPath, 'application/yaml', yaml)).code, 201);
-  const forms = ['application/json', 'application/yaml', 'application/json;as=Table;v=v1;g=meta.k8s.io'];
-  for (const accept of forms)
+  const acceptHeaders = ['application/json', 'application/yaml', 'application/json;as=Table;v=v1;g=meta.k8s.io'];
+  for (const accept of acceptHeaders)
     for (const url of [`${thingsPath}/a`, thingsPath])
       t.match((await server.call('GET', url, { headers: { accept } })).text, large, `${url} as ${accept}`);
   const fieldSelector = 'metadata.name=a';
@@ -64,7 +64,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   );
 
   const [merge, json] = ['application/merge-patch+json', 'application/json-patch+json'];
-  for (const [type, patch, code, expected] of [
+  for (const [type, patch, code, expectedId] of [
     [merge, '{"metadata":{"labels":{"a":"b"}}}', 200, large],
     [merge, `{"spec":{"id":${largeIntPlusOne}}}`, 200, largeIntPlusOne],
     [json, `[{"op":"test","path":"/spec/id","value":${large}}]`, 422, largeIntPlusOne],
@@ -80,7 +80,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   ] as const) {
     const response = await send('PATCH', `${thingsPath}/a`, type, patch);
     t.equal(response.code, code, `${patch} ${response.text}`);
-    t.match((await server.call('GET', `${thingsPath}/a`)).text, `"id":${expected}`, patch);
+    t.match((await server.call('GET', `${thingsPath}/a`)).text, `"id":${expectedId}`, patch);
   }
   const applyOptions = { query: { fieldManager: 'm', force: 'true' } };
   const firstApply = await send(

@@ -22,7 +22,7 @@ const type = 'application/vnd.kubernetes.protobuf';
 const accept = `${type},application/json`;
 const metadataParameters = 'as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
 
-const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
+const toHex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 const hexOfText = (value: string) => Buffer.from(value).toString('hex');
 
 /** Removes fields with Go's zero values and empty objects, which mean the same as missing fields. */
@@ -91,7 +91,7 @@ const encodingCases: readonly { readonly title: string; readonly object: object;
 
 t.test('objects are written as Go writes them', async (t) => {
   for (const { title, object, expectedHex } of encodingCases)
-    t.equal(hex(encodeMessage(object)), expectedHex.replaceAll(' ', ''), title);
+    t.equal(toHex(encodeMessage(object)), expectedHex.replaceAll(' ', ''), title);
 });
 
 t.test('a protobuf body is the k8s magic prefix followed by a runtime.Unknown envelope', async (t) => {
@@ -104,7 +104,7 @@ t.test('a protobuf body is the k8s magic prefix followed by a runtime.Unknown en
   });
   const raw = `0a060a0012001a001207${hexOfText('Success')}1a00220030c801`;
   const typeMeta = `0a02${hexOfText('v1')}1206${hexOfText('Status')}`;
-  t.equal(hex(bytes), `6b3873000a0c${typeMeta}12${(raw.length / 2).toString(16)}${raw}1a002200`);
+  t.equal(toHex(bytes), `6b3873000a0c${typeMeta}12${(raw.length / 2).toString(16)}${raw}1a002200`);
 });
 
 t.test('values of special types survive a protobuf round trip', async (t) => {
@@ -159,12 +159,12 @@ t.test('the sample of every kind keeps all fields', async (t) => {
     const bytes = encodeProtobuf(object);
     const roundTripped = decodeProtobuf(bytes);
     t.strictSame(withoutZeros(roundTripped), withoutZeros(object), `${groupVersionOf(kind)} ${kind.kind}`);
-    t.equal(hex(encodeProtobuf(roundTripped)), hex(bytes), `${kind.kind} again`);
+    t.equal(toHex(encodeProtobuf(roundTripped)), toHex(bytes), `${kind.kind} again`);
   }
 });
 
 /** Yields the events of a stream of frames, even if frames are split between chunks. */
-async function* frames(stream: AsyncIterable<{ readonly bytes: Uint8Array }>) {
+async function* decodeWatchFrames(stream: AsyncIterable<{ readonly bytes: Uint8Array }>) {
   let unreadBytes = Buffer.alloc(0);
   for await (const { bytes } of stream) {
     unreadBytes = Buffer.concat([unreadBytes, bytes]);
@@ -212,8 +212,8 @@ t.test('a server responds in protobuf', async (t) => {
       t.equal(made.headers['content-type'], type);
       const json = await call('GET', `${maps}/a`);
       t.strictSame(withoutZeros(decodeProtobuf(made.bytes)), withoutZeros(json.json));
-      const got = await call('GET', `${maps}/a`, { headers });
-      t.strictSame(withoutZeros(decodeProtobuf(got.bytes)), withoutZeros(json.json));
+      const getResponse = await call('GET', `${maps}/a`, { headers });
+      t.strictSame(withoutZeros(decodeProtobuf(getResponse.bytes)), withoutZeros(json.json));
       const put = await call('PUT', `${maps}/a`, { body: makeConfigMap('a', { x: '2' }), headers });
       t.strictSame(decodeProtobuf(put.bytes).data, { x: '2' });
       const patch = { accept, 'content-type': 'application/merge-patch+json' };
@@ -229,8 +229,8 @@ t.test('a server responds in protobuf', async (t) => {
       t.equal(items.resourceVersion, inJson.at('metadata.resourceVersion'));
       t.strictSame(items.messages, [...new Set(items.messages)]);
       t.equal(items.messages.length, propertiesOf(inJson.at('items')).length);
-      const gone = await call('DELETE', `${maps}/a`, { headers });
-      const status = decodeProtobuf(gone.bytes);
+      const deleteResponse = await call('DELETE', `${maps}/a`, { headers });
+      const status = decodeProtobuf(deleteResponse.bytes);
       t.strictSame([status.kind, status.status, pick(status, 'details.name')], ['Status', 'Success', 'a']);
     },
   );
@@ -315,9 +315,9 @@ t.test('a server responds in protobuf', async (t) => {
     await call('PUT', `${configMaps}/w`, { body: makeConfigMap('w', { x: '2' }) });
     await call('DELETE', `${configMaps}/w`);
     const receivedEvents: unknown[][] = [];
-    for await (const { type: event, object } of frames(stream)) {
-      receivedEvents.push([event, object.kind, pick(object, 'data.x')]);
-      if (event === 'DELETED') stop.abort();
+    for await (const { type: eventType, object } of decodeWatchFrames(stream)) {
+      receivedEvents.push([eventType, object.kind, pick(object, 'data.x')]);
+      if (eventType === 'DELETED') stop.abort();
     }
     t.strictSame(receivedEvents, [
       ['ADDED', 'ConfigMap', '1'],
@@ -337,9 +337,9 @@ t.test('a server responds in protobuf', async (t) => {
       headers: { accept: `${type};${metadataParameters}` },
       signal: new AbortController().signal,
     });
-    for await (const { type: event, object } of frames(late)) {
+    for await (const { type: eventType, object } of decodeWatchFrames(late)) {
       t.equal(object.kind, 'PartialObjectMetadata');
-      if (event !== 'BOOKMARK') continue;
+      if (eventType !== 'BOOKMARK') continue;
       t.strictSame(pick(object, 'metadata.annotations'), { 'k8s.io/initial-events-end': 'true' });
       break;
     }
@@ -408,6 +408,6 @@ function decodeList(body: Uint8Array, itemsFieldNumber = 2) {
     resourceVersion: Buffer.from(asBytes(version)).toString(),
     messages: fields
       .filter((field) => field.number === itemsFieldNumber)
-      .map((field) => hex(asBytes(field.value))),
+      .map((field) => toHex(asBytes(field.value))),
   };
 }

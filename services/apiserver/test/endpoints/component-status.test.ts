@@ -19,8 +19,8 @@ t.test('component statuses and bindings', async (t) => {
       spec: { holderIdentity: `${name}-0`, leaseDurationSeconds: 600, renewTime, ...overrides },
     });
     const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
-    const expired = { renewTime: '2020-01-01T00:00:00.000000Z' };
-    for (const body of [lease('kube-scheduler', {}), lease('kube-controller-manager', expired)]) {
+    const expiredSpec = { renewTime: '2020-01-01T00:00:00.000000Z' };
+    for (const body of [lease('kube-scheduler', {}), lease('kube-controller-manager', expiredSpec)]) {
       const made = await call('POST', leases, { body });
       t.equal(made.code, 201, codeAndMessage(made));
     }

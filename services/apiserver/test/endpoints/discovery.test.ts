@@ -32,7 +32,7 @@ t.test('discovery and schema', async (t) => {
   });
 
   t.test('every resource agrees with the published OpenAPI', async (t) => {
-    const discovered: string[] = [];
+    const discoveredResources: string[] = [];
     for (const served of groupVersions({})) {
       const groupVersion = groupVersionOf(served);
       const path = served.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
@@ -41,14 +41,14 @@ t.test('discovery and schema', async (t) => {
         const scope = pick(resource, 'namespaced') === true ? 'namespaced' : 'cluster';
         const verbs = asArray(pick(resource, 'verbs')).map(String);
         t.strictSame(verbs, [...verbs].sort(), `${name}: in order`);
-        discovered.push(`${groupVersion} ${name} ${scope} ${pick(resource, 'kind')} ${verbs.join(',')}`);
+        discoveredResources.push(`${groupVersion} ${name} ${scope} ${pick(resource, 'kind')} ${verbs.join(',')}`);
       }
     }
     // packages/api/test/kinds.test.ts covers kinds that are newer than `publishedResources`.
     const resourceOf = (entry: string) => /^\S+ \w+/.exec(entry)?.[0];
     const recorded = new Set(publishedResources.map(resourceOf));
     t.strictSame(
-      discovered.filter((entry) => recorded.has(resourceOf(entry))).sort(),
+      discoveredResources.filter((entry) => recorded.has(resourceOf(entry))).sort(),
       publishedResources.toSorted(),
     );
   });
@@ -95,15 +95,15 @@ t.test('discovery and schema', async (t) => {
   });
 
   t.test('every verb of every resource has an operation, in v2 and v3', async (t) => {
-    const documents = new Map<string, unknown>();
+    const v3Paths = new Map<string, unknown>();
     const v2 = await call('GET', '/openapi/v2');
     t.match(v2.json, { swagger: '2.0', info: { title: 'Kubernetes' } });
     for (const served of groupVersions({})) {
       const name = `${served.group === '' ? 'api' : 'apis'}/${groupVersionOf(served)}`;
-      documents.set(name, (await call('GET', `/openapi/v3/${name}`)).at('paths'));
+      v3Paths.set(name, (await call('GET', `/openapi/v3/${name}`)).at('paths'));
       for (const kind of served.kinds) {
         const collectionPath = `/${name}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
-        for (const paths of [documents.get(name), v2.at('paths')]) {
+        for (const paths of [v3Paths.get(name), v2.at('paths')]) {
           const actions = [collectionPath, `${collectionPath}/{name}`].flatMap((path) =>
             Object.values(propertiesOf(propertiesOf(paths)[path])).map((operation) =>
               pick(operation, 'x-kubernetes-action'),

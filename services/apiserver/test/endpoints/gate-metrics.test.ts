@@ -2,15 +2,15 @@
 
 import { Metrics } from '@kubelab/telemetry';
 import t from 'tap';
-import { GateMetrics } from '../../src/endpoints/monitoring/gate-metrics.js';
+import { AccessMetrics } from '../../src/endpoints/monitoring/gate-metrics.js';
 import { admin, readyServer } from '../harness.js';
 
 t.test('authentication attempts are counted by their result', async (t) => {
   const metrics = new Metrics();
-  const gates = new GateMetrics({ clock: { nowMs: () => 0, monotonicMs: () => 0 } }, metrics);
-  t.equal(await gates.countAuthentication(Promise.resolve(admin)), admin);
-  t.equal(await gates.countAuthentication(Promise.resolve(undefined)), undefined);
-  await t.rejects(gates.countAuthentication(Promise.reject(new Error('away'))), /away/);
+  const gateMetrics = new AccessMetrics({ clock: { nowMs: () => 0, monotonicMs: () => 0 } }, metrics);
+  t.equal(await gateMetrics.countAuthentication(Promise.resolve(admin)), admin);
+  t.equal(await gateMetrics.countAuthentication(Promise.resolve(undefined)), undefined);
+  await t.rejects(gateMetrics.countAuthentication(Promise.reject(new Error('away'))), /away/);
   for (const result of ['success', 'failure', 'error'])
     t.match(metrics.text(), `authentication_attempts{result="${result}"} 1\n`);
 });

@@ -6,8 +6,8 @@ import { type ApiResult, eventually, readyServer, type TestServer } from '../har
 const servicesPath = '/api/v1/namespaces/default/services';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const selector = { app: 'a' };
-const headless = { clusterIP: 'None' };
-const external = { type: 'ExternalName', externalName: 'a.b' };
+const headlessSpec = { clusterIP: 'None' };
+const externalNameSpec = { type: 'ExternalName', externalName: 'a.b' };
 
 /**
  * The spec of a new Service, and either the expected [ipFamilyPolicy, ipFamilies, number of clusterIPs] or
@@ -30,14 +30,14 @@ const singleStack: readonly FamilyCase[] = [
     { selector, clusterIP: 'fd00::5' },
     'spec.clusterIPs[0]: Invalid value: ["fd00::5"]: IPv6 is not configured on this cluster',
   ],
-  [{ selector, ...headless }, ['SingleStack', ['IPv4'], 1]],
+  [{ selector, ...headlessSpec }, ['SingleStack', ['IPv4'], 1]],
   // A headless Service without a selector may have both families, because the user writes its endpoints.
-  [headless, ['RequireDualStack', ['IPv4', 'IPv6'], 1]],
-  [{ ...headless, ipFamilyPolicy: 'SingleStack' }, ['SingleStack', ['IPv4'], 1]],
-  [{ ...headless, ipFamilies: ['IPv6'] }, ['RequireDualStack', ['IPv6', 'IPv4'], 1]],
+  [headlessSpec, ['RequireDualStack', ['IPv4', 'IPv6'], 1]],
+  [{ ...headlessSpec, ipFamilyPolicy: 'SingleStack' }, ['SingleStack', ['IPv4'], 1]],
+  [{ ...headlessSpec, ipFamilies: ['IPv6'] }, ['RequireDualStack', ['IPv6', 'IPv4'], 1]],
 ];
 
-const dualStack: readonly FamilyCase[] = [
+const dualStackCases: readonly FamilyCase[] = [
   [{ selector }, ['SingleStack', ['IPv4'], 1]],
   [{ selector, ipFamilies: ['IPv6'] }, ['SingleStack', ['IPv6'], 1]],
   [{ selector, ipFamilyPolicy: 'PreferDualStack' }, ['PreferDualStack', ['IPv4', 'IPv6'], 2]],
@@ -50,7 +50,7 @@ const dualStack: readonly FamilyCase[] = [
     { selector, ipFamilyPolicy: 'PreferDualStack', clusterIP: 'fd00:96::5' },
     ['PreferDualStack', ['IPv6', 'IPv4'], 2],
   ],
-  [{ selector, ...headless, ipFamilyPolicy: 'PreferDualStack' }, ['PreferDualStack', ['IPv4', 'IPv6'], 1]],
+  [{ selector, ...headlessSpec, ipFamilyPolicy: 'PreferDualStack' }, ['PreferDualStack', ['IPv4', 'IPv6'], 1]],
   [
     { selector, ipFamilies: ['IPv4', 'IPv6'] },
     `spec.ipFamilyPolicy: Invalid value: "SingleStack": must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified`,
@@ -132,15 +132,15 @@ t.test('in a dual-stack cluster', async (t) => {
       body: { metadata: { name }, spec: { selector, ports: [{ port: 80 }], ...spec } },
     });
 
-  await t.test('Services get the IP families that they request', (t) => checkCases(t, server, dualStack));
+  await t.test('Services get the IP families that they request', (t) => checkCases(t, server, dualStackCases));
 
   await t.test('changing ipFamilyPolicy allocates or releases the second cluster IP', async (t) => {
     const createResponse = await createService('one', {});
     const primaryIp = createResponse.at('spec.clusterIP');
-    const dual = await patch('one', { ipFamilyPolicy: 'PreferDualStack' });
-    t.strictSame(familiesOf(dual), ['PreferDualStack', ['IPv4', 'IPv6'], 2], dual.text);
-    t.equal(dual.at('spec.clusterIP'), primaryIp);
-    const secondaryIp = dual.at('spec.clusterIPs.1');
+    const dualStackResponse = await patch('one', { ipFamilyPolicy: 'PreferDualStack' });
+    t.strictSame(familiesOf(dualStackResponse), ['PreferDualStack', ['IPv4', 'IPv6'], 2], dualStackResponse.text);
+    t.equal(dualStackResponse.at('spec.clusterIP'), primaryIp);
+    const secondaryIp = dualStackResponse.at('spec.clusterIPs.1');
     t.match(secondaryIp, /^fd00:96::/);
     const taken = await createService('two', { clusterIP: secondaryIp });
     t.match(messageOf(taken), /provided IP is already allocated$/);
@@ -165,7 +165,7 @@ t.test('in a dual-stack cluster', async (t) => {
 
   await t.test('ExternalName releases the cluster IPs, and ClusterIP allocates a new IP', async (t) => {
     await createService('named', { ipFamilyPolicy: 'RequireDualStack' });
-    const asExternalName = await patch('named', external);
+    const asExternalName = await patch('named', externalNameSpec);
     t.strictSame(familiesOf(asExternalName), [undefined, undefined, 0], asExternalName.text);
     const asClusterIp = await patch('named', { type: 'ClusterIP', externalName: null });
     t.strictSame(familiesOf(asClusterIp), ['SingleStack', ['IPv4'], 1], asClusterIp.text);

@@ -88,14 +88,14 @@ t.test('every kind', async (t) => {
       const reported = reportedByServer[kind.kind];
       if (reported !== undefined)
         await eventually(reported, async () => (await call('GET', path)).text.includes(reported));
-      const got = await call('GET', path);
+      const getResponse = await call('GET', path);
       if (reported === undefined)
-        t.strictSame(got.json, createResponse.json, 'a read equals the response to the create');
+        t.strictSame(getResponse.json, createResponse.json, 'a read equals the response to the create');
 
-      const put = await call('PUT', path, { body: got.json });
+      const put = await call('PUT', path, { body: getResponse.json });
       t.equal(errorOf(put), '', 'update');
       t.equal(
-        put.at('metadata.resourceVersion') === got.at('metadata.resourceVersion'),
+        put.at('metadata.resourceVersion') === getResponse.at('metadata.resourceVersion'),
         kind.kind !== 'PersistentVolumeClaim',
         'writing the object back changes nothing, except in a new PVC',
       );
@@ -149,8 +149,8 @@ t.test('every kind', async (t) => {
         t.match(typeof cell, /^(string|number|boolean)$/, `a cell of ${kind.kind}`);
       if (cells !== undefined) t.match(printed.rows[0]?.cells, cells, 'cells');
 
-      const deleted = await call('DELETE', path, { body: { propagationPolicy: 'Background' } });
-      t.equal(errorOf(deleted), '', 'delete');
+      const deleteResponse = await call('DELETE', path, { body: { propagationPolicy: 'Background' } });
+      t.equal(errorOf(deleteResponse), '', 'delete');
       if (kind.kind === 'Namespace') {
         const { code } = await call('PUT', `${path}/finalize`, {
           body: { metadata: { name }, spec: { finalizers: [] } },

@@ -5,13 +5,13 @@ import { type ApiResult, readyServer } from '../harness.js';
 const podsPath = '/api/v1/namespaces/default/pods';
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const servicesPath = '/api/v1/namespaces/default/services';
-const deployments = '/apis/apps/v1/namespaces/default/deployments';
+const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
 
 const makePod = (name: string, overrides: object = {}) => ({
   metadata: { name, ...overrides },
   spec: { containers: [{ name: 'c', image: 'nginx:1' }] },
 });
-const deployment = (name: string) => ({
+const makeDeployment = (name: string) => ({
   metadata: { name },
   spec: {
     replicas: 1,
@@ -100,15 +100,15 @@ t.test('objects', async (t) => {
   });
 
   t.test('generation counts changes of the spec; the status changes only through /status', async (t) => {
-    await call('POST', deployments, { body: deployment('web') });
+    await call('POST', deploymentsPath, { body: makeDeployment('web') });
     const patch = (path: string, body: object) =>
-      call('PATCH', `${deployments}/web${path}`, { body, headers: merge });
+      call('PATCH', `${deploymentsPath}/web${path}`, { body, headers: merge });
     t.equal((await patch('', { metadata: { labels: { a: 'b' } } })).at('metadata.generation'), 1);
     t.equal((await patch('', { spec: { replicas: 2 } })).at('metadata.generation'), 2);
     t.equal((await patch('', { status: { replicas: 7 } })).at('status.replicas'), undefined);
     const status = await patch('/status', { spec: { replicas: 9 }, status: { replicas: 7 } });
     t.match(status.json, { metadata: { generation: 2 }, spec: { replicas: 2 }, status: { replicas: 7 } });
-    const scaled = await call('PATCH', `${deployments}/web/scale`, {
+    const scaled = await call('PATCH', `${deploymentsPath}/web/scale`, {
       body: { spec: { replicas: 5 } },
       headers: merge,
     });
@@ -118,8 +118,8 @@ t.test('objects', async (t) => {
   t.test('an object stays until its last finalizer is removed', async (t) => {
     const body = { metadata: { name: 'held', finalizers: ['example.com/wait'] } };
     await call('POST', configMapsPath, { body });
-    const deleted = await call('DELETE', `${configMapsPath}/held`);
-    t.match(deleted.at('metadata.deletionTimestamp'), /Z$/);
+    const deleteResponse = await call('DELETE', `${configMapsPath}/held`);
+    t.match(deleteResponse.at('metadata.deletionTimestamp'), /Z$/);
     t.equal((await call('GET', `${configMapsPath}/held`)).code, 200);
     const addFinalizerResponse = await call('PATCH', `${configMapsPath}/held`, {
       body: { metadata: { finalizers: ['example.com/wait', 'example.com/more'] } },
@@ -134,10 +134,10 @@ t.test('objects', async (t) => {
     await call('POST', configMapsPath, { body: { metadata: { name: 'owner' } } });
     const wrong = await call('DELETE', `${configMapsPath}/owner`, { body: { preconditions: { uid: 'other' } } });
     t.match(statusOf(wrong), { code: 409, message: /the UID in the precondition \(other\) does not match/ });
-    const deleted = await call('DELETE', `${configMapsPath}/owner`, {
+    const deleteResponse = await call('DELETE', `${configMapsPath}/owner`, {
       body: { propagationPolicy: 'Foreground' },
     });
-    t.strictSame(deleted.at('metadata.finalizers'), ['foregroundDeletion']);
+    t.strictSame(deleteResponse.at('metadata.finalizers'), ['foregroundDeletion']);
   });
 
   t.test('a scheduled pod is deleted gracefully, and an unscheduled pod immediately', async (t) => {
@@ -152,8 +152,8 @@ t.test('objects', async (t) => {
     t.equal((await call('POST', `${podsPath}/bound/binding`, { body: binding })).code, 201);
     t.match((await call('GET', `${podsPath}/bound`)).at('metadata.annotations'), { why: 'it fits' });
     t.equal((await call('POST', `${podsPath}/bound/binding`, { body: binding })).code, 409);
-    const deleted = await call('DELETE', `${podsPath}/bound`);
-    t.equal(deleted.at('metadata.deletionGracePeriodSeconds'), 30);
+    const deleteResponse = await call('DELETE', `${podsPath}/bound`);
+    t.equal(deleteResponse.at('metadata.deletionGracePeriodSeconds'), 30);
     await call('DELETE', `${podsPath}/bound`, { body: { gracePeriodSeconds: 0 } });
     t.equal((await call('GET', `${podsPath}/bound`)).code, 404);
   });
@@ -188,10 +188,10 @@ t.test('objects', async (t) => {
     t.match(ip, /^127\.96\./);
     const same = await call('POST', servicesPath, { body: makeService('two', { clusterIP: ip }) });
     t.match(statusOf(same), { code: 422, message: /provided IP is already allocated/ });
-    const dryRun = (spec: unknown) =>
+    const dryRunCreate = (spec: unknown) =>
       call('POST', servicesPath, { body: { metadata: { name: 'two' }, spec }, query: { dryRun: 'All' } });
-    t.equal((await dryRun({ clusterIP: ip, ports: [{ port: 80 }] })).code, 201);
-    t.match(statusOf(await dryRun(createResponse.at('spec'))), {
+    t.equal((await dryRunCreate({ clusterIP: ip, ports: [{ port: 80 }] })).code, 201);
+    t.match(statusOf(await dryRunCreate(createResponse.at('spec'))), {
       code: 422,
       message: /provided port is already allocated/,
     });
@@ -200,8 +200,8 @@ t.test('objects', async (t) => {
     });
     t.strictSame([put.at('spec.clusterIP'), put.at('spec.ports.0.nodePort')], [ip, port]);
     await call('DELETE', `${servicesPath}/one`);
-    const freed = await call('POST', servicesPath, { body: makeService('two', { clusterIP: ip }) });
-    t.equal(freed.code, 201);
+    const reusedIpResponse = await call('POST', servicesPath, { body: makeService('two', { clusterIP: ip }) });
+    t.equal(reusedIpResponse.code, 201);
   });
 
   t.test("a Service's type and traffic policy determine which node ports are allocated", async (t) => {
@@ -232,19 +232,19 @@ t.test('objects', async (t) => {
       headers: merge,
     });
     const local = await call('PATCH', `${servicesPath}/balanced`, policy('Local'));
-    const health = Number(local.at('spec.healthCheckNodePort'));
-    t.ok(health >= 30_000 && health <= 32_767, 'the policy Local allocates a healthCheckNodePort');
+    const healthCheckPort = Number(local.at('spec.healthCheckNodePort'));
+    t.ok(healthCheckPort >= 30_000 && healthCheckPort <= 32_767, 'the policy Local allocates a healthCheckNodePort');
     t.match(
       statusOf(await call('PATCH', `${servicesPath}/balanced`, policy('Local', { healthCheckNodePort: 30_000 }))),
       { code: 422, message: /spec.healthCheckNodePort: Forbidden: field is immutable/ },
     );
-    const taken = makeService('taken', { type: 'NodePort', ports: [{ port: 1, nodePort: health }] });
+    const taken = makeService('taken', { type: 'NodePort', ports: [{ port: 1, nodePort: healthCheckPort }] });
     t.match(statusOf(await call('POST', servicesPath, { body: taken })), { message: /already allocated/ });
     const clusterPolicy = await call('PATCH', `${servicesPath}/balanced`, policy('Cluster'));
     t.equal(clusterPolicy.at('spec.healthCheckNodePort'), undefined);
     t.equal((await call('POST', servicesPath, { body: taken })).code, 201, 'the port is free again');
-    const external = { spec: { type: 'ExternalName', externalName: 'a.b' } };
-    const asExternalName = await call('PATCH', `${servicesPath}/balanced`, { body: external, headers: merge });
+    const externalNamePatch = { spec: { type: 'ExternalName', externalName: 'a.b' } };
+    const asExternalName = await call('PATCH', `${servicesPath}/balanced`, { body: externalNamePatch, headers: merge });
     t.equal(asExternalName.code, 200, asExternalName.text);
     t.match(
       statusOf(
@@ -350,8 +350,8 @@ t.test('objects', async (t) => {
     const updated = await call('PATCH', path, { body: { spec: { finalizers: [] } }, headers: merge });
     t.strictSame(updated.at('spec.finalizers'), ['kubernetes']);
     t.equal((await call('DELETE', path)).at('status.phase'), 'Terminating');
-    const finalize = { body: { metadata: { name: 'passing' }, spec: { finalizers: [] } } };
-    t.equal((await call('PUT', `${path}/finalize`, finalize)).code, 200);
+    const finalizeRequest = { body: { metadata: { name: 'passing' }, spec: { finalizers: [] } } };
+    t.equal((await call('PUT', `${path}/finalize`, finalizeRequest)).code, 200);
     t.equal((await call('GET', path)).code, 404);
   });
 

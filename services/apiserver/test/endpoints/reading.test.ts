@@ -22,7 +22,7 @@ interface Revisions {
 type Query = Readonly<Record<string, string>>;
 type QueryBuilder = (revisions: Revisions) => Query;
 /** The names in the list, or the error's code and text. */
-type Expected = readonly string[] | readonly [number, RegExp];
+type ExpectedResult = readonly string[] | readonly [number, RegExp];
 
 const allNames = ['c1', 'c2', 'c3'];
 const match = (resourceVersionMatch: string, resourceVersion?: string): Query => ({
@@ -35,7 +35,7 @@ const invalid = (text: string): [number, RegExp] => [
 ];
 
 /** https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-and-list */
-const listCases: readonly (readonly [string, QueryBuilder, Expected])[] = [
+const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = [
   ['unset', () => ({}), allNames],
   ['unset, empty', () => ({ resourceVersion: '' }), allNames],
   ['0', () => ({ resourceVersion: '0' }), allNames],
@@ -159,7 +159,7 @@ const listCases: readonly (readonly [string, QueryBuilder, Expected])[] = [
 ];
 
 /** Requests for a single object. */
-const gets: readonly (readonly [string, QueryBuilder, number | readonly [number, RegExp]])[] = [
+const getCases: readonly (readonly [string, QueryBuilder, number | readonly [number, RegExp]])[] = [
   ['unset', () => ({}), 200],
   ['0', () => ({ resourceVersion: '0' }), 200],
   ['n', ({ old }) => ({ resourceVersion: old }), 200],
@@ -168,7 +168,7 @@ const gets: readonly (readonly [string, QueryBuilder, number | readonly [number,
 ];
 
 /** Watches that end after a second, with their expected events or error. */
-const watches: readonly (readonly [string, QueryBuilder, Expected])[] = [
+const watches: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = [
   ['unset', () => ({}), ['ADDED c1', 'ADDED c2', 'ADDED c3']],
   ['0', () => ({ resourceVersion: '0' }), ['ADDED c1', 'ADDED c2', 'ADDED c3']],
   ['n', ({ old }) => ({ resourceVersion: old }), ['ADDED c3']],
@@ -236,7 +236,7 @@ function token(value: object): string {
   return Buffer.from(JSON.stringify(value)).toString('base64url');
 }
 
-function isFailure(expected: Expected | number): expected is readonly [number, RegExp] {
+function isFailure(expected: ExpectedResult | number): expected is readonly [number, RegExp] {
   return typeof expected !== 'number' && expected[1] instanceof RegExp;
 }
 
@@ -307,7 +307,7 @@ t.test('reading', async (t) => {
     });
   }
 
-  for (const [name, query, expected] of gets) {
+  for (const [name, query, expected] of getCases) {
     t.test(`get: ${name}`, async (t) => {
       const response = await call('GET', `${configMapsPath}/c1`, { query: query(revisions) });
       t.equal(response.code, typeof expected === 'number' ? expected : expected[0]);
@@ -429,12 +429,12 @@ t.test('reading', async (t) => {
       items(listed).map((item) => pick(item, 'metadata.name')),
       ['l1', 'l2', 'l3', 'l4'],
     );
-    const forms: readonly Query[] = [
+    const formatHeaders: readonly Query[] = [
       { accept: tableOf('v1') },
       { accept: 'application/yaml' },
       { 'user-agent': 'curl/8' },
     ];
-    for (const headers of forms) {
+    for (const headers of formatHeaders) {
       const response = await call('GET', '/api/v1/namespaces/default/secrets', { headers });
       t.equal(response.code, 200);
       t.ok(['l1', 'l2', 'l3', 'l4'].every((name) => response.text.includes(name)));

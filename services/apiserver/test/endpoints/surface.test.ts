@@ -122,16 +122,16 @@ t.test('the API surface', async (t) => {
   });
 
   t.test('Events are served in core/v1 and events.k8s.io, each with its own field selectors', async (t) => {
-    const events = '/api/v1/namespaces/default/events';
+    const coreEventsPath = '/api/v1/namespaces/default/events';
     const involvedObject = { kind: 'Pod', name: 'p', namespace: 'default' };
-    await call('POST', events, {
+    await call('POST', coreEventsPath, {
       body: { metadata: { name: 'e' }, involvedObject, message: 'm', reason: 'R' },
     });
-    const eventsV1 = '/apis/events.k8s.io/v1/namespaces/default/events';
-    const eventList = await call('GET', eventsV1, { query: { fieldSelector: 'regarding.name=p' } });
+    const eventsGroupPath = '/apis/events.k8s.io/v1/namespaces/default/events';
+    const eventList = await call('GET', eventsGroupPath, { query: { fieldSelector: 'regarding.name=p' } });
     t.match(eventList.at('items.0'), { note: 'm', regarding: involvedObject });
-    t.equal((await call('GET', eventsV1, { query: { fieldSelector: 'involvedObject.name=p' } })).code, 400);
-    t.equal((await call('GET', events, { query: { fieldSelector: 'regarding.name=p' } })).code, 400);
+    t.equal((await call('GET', eventsGroupPath, { query: { fieldSelector: 'involvedObject.name=p' } })).code, 400);
+    t.equal((await call('GET', coreEventsPath, { query: { fieldSelector: 'regarding.name=p' } })).code, 400);
   });
 
   t.test('a Job selects its pods by its uid, and orphans them by default when it is deleted', async (t) => {
@@ -152,8 +152,8 @@ t.test('the API surface', async (t) => {
       headers: merge,
     });
     t.match(codeAndMessage(templatePatch), [422, /spec.template: Invalid value: .*: field is immutable/]);
-    const deleted = await call('DELETE', `${jobs}/j`);
-    t.strictSame(deleted.at('metadata.finalizers'), ['orphan']);
+    const deleteResponse = await call('DELETE', `${jobs}/j`);
+    t.strictSame(deleteResponse.at('metadata.finalizers'), ['orphan']);
     const manual = { template: { metadata: { labels: { a: 'b' } }, ...jobTemplate }, manualSelector: true };
     const manualJob = await call('POST', jobs, {
       body: { metadata: { name: 'k' }, spec: { ...manual, selector: { matchLabels: { a: 'b' } } } },

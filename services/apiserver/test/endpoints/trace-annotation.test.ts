@@ -10,18 +10,18 @@ t.test('creating an object with a trace annotation adds a child span to the anno
   const telemetry = silentTelemetry(world, 'apiserver', 'apiserver-0');
   const server = await readyServer(undefined, undefined, undefined, { telemetry });
   t.teardown(() => server.stop());
-  const earlier = telemetry.tracer.sampledRoot();
-  const [, traceId, earlierId] = earlier.split('-');
+  const annotatedTraceparent = telemetry.tracer.sampledRoot();
+  const [, traceId, annotatedSpanId] = annotatedTraceparent.split('-');
   const createConfigMap = () =>
     server.call('POST', configMapsPath, {
-      body: { metadata: { name: 'copy', annotations: { [traceAnnotation]: earlier } } },
+      body: { metadata: { name: 'copy', annotations: { [traceAnnotation]: annotatedTraceparent } } },
       headers: { traceparent: newTraceparent(world.random) },
     });
   await createConfigMap();
   const spans = telemetry.tracer.spans(traceId);
   const namesBelow = (id?: string) =>
     spans.filter((span) => span.parentSpanId === id).map(({ name }) => name);
-  t.strictSame(namesBelow(earlierId), ['create configmaps']);
+  t.strictSame(namesBelow(annotatedSpanId), ['create configmaps']);
   t.match(namesBelow(spans.find(({ name }) => name === 'create configmaps')?.spanId), ['admission mutate']);
   await createConfigMap();
   t.match(

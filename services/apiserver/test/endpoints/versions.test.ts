@@ -32,22 +32,22 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     requestAll('POST', path, select, { body: { metadata: { name }, spec } });
   const codeOf = (response: ApiResult) => response.code;
   const warning = ({ headers }: ApiResult) => headers.warning ?? 'none';
-  const has = (word: string) => (response: ApiResult) => response.text.includes(word);
+  const bodyIncludes = (word: string) => (response: ApiResult) => response.text.includes(word);
 
   t.test('discovery and OpenAPI', async (t) => {
     t.strictSame(await requestAll('GET', '/version', ({ at }) => at('minor')), ['34', '36', '37']);
-    t.strictSame(await requestAll('GET', '/apis', has('storagemigration')), [false, false, true]);
+    t.strictSame(await requestAll('GET', '/apis', bodyIncludes('storagemigration')), [false, false, true]);
     for (const path of ['certificates.k8s.io/v1/clustertrustbundles', 'metrics.k8s.io/v1/nodes'])
       t.strictSame(await requestAll('GET', `/apis/${path}`, codeOf), [404, 404, 200], path);
     for (const path of ['/statusz', '/flagz'])
       t.strictSame(await requestAll('GET', path, codeOf), [404, 200, 200], path);
-    t.strictSame(await requestAll('GET', '/openapi/v3/apis/storage.k8s.io/v1', has('preventPodScheduling')), [
+    t.strictSame(await requestAll('GET', '/openapi/v3/apis/storage.k8s.io/v1', bodyIncludes('preventPodScheduling')), [
       false,
       true,
       true,
     ]);
     t.strictSame(
-      await requestAll('GET', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', has('trust-bundle')),
+      await requestAll('GET', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', bodyIncludes('trust-bundle')),
       [false, false, true],
     );
   });
@@ -56,10 +56,10 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     const createPod = (name: string, overrides: object, select: (response: ApiResult) => unknown) =>
       createOnAll(`${namespacePath}/pods`, name, { containers, ...overrides }, select);
     const volumes = [{ name: 'v', image: { reference: 'data:1' } }];
-    t.strictSame(await createPod('image', { volumes }, has('data:1')), [false, true, true]);
+    t.strictSame(await createPod('image', { volumes }, bodyIncludes('data:1')), [false, true, true]);
     const alphaSpec = { schedulingGroup: { podGroupName: 'gang' } };
     t.match(await createPod('unknown', alphaSpec, warning), [/unknown field/, 'none', 'none']);
-    t.strictSame(await createPod('dropped', alphaSpec, has('gang')), [false, false, false]);
+    t.strictSame(await createPod('dropped', alphaSpec, bodyIncludes('gang')), [false, false, false]);
     t.match(await createPod('early', { hostnameOverride: 'a' }, warning), [/only from 1.35 on/, 'none', 'none']);
     const inert = { nodeAllocatableUpdatePeriodSeconds: 10 };
     t.match(await createOnAll('/apis/storage.k8s.io/v1/csidrivers', 'a', inert, warning), [
@@ -103,7 +103,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     await requestAll('POST', '/api/v1/nodes', codeOf, { body: { metadata: { name: 'n', labels } } });
     await requestAll('GET', '/api/v1/nodes', codeOf);
     await requestAll('POST', `${namespacePath}/pods/image/binding`, codeOf, { body: { target: { name: 'n' } } });
-    t.strictSame(await requestAll('GET', `${namespacePath}/pods/image`, has('north')), [false, true, true]);
+    t.strictSame(await requestAll('GET', `${namespacePath}/pods/image`, bodyIncludes('north')), [false, true, true]);
   });
 
   t.test('the version decides whether a node shows its architecture and limits a resize', async (t) => {
@@ -129,7 +129,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     const { name = '', spec } = samples.CustomResourceDefinition ?? {};
     await createOnAll(path, name, spec, codeOf);
     await eventually('established', async () =>
-      (await requestAll('GET', path, has('Established'))).every(Boolean),
+      (await requestAll('GET', path, bodyIncludes('Established'))).every(Boolean),
     );
     t.strictSame(await requestAll('GET', `${path}/${name}`, ({ at }) => at('status.observedGeneration')), [
       undefined,

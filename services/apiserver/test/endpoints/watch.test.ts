@@ -32,8 +32,8 @@ t.test('lists and watches', async (t) => {
       reason: 'Expired',
       message: /^The provided continue parameter is too old/,
     });
-    const fresh = String(late.at('metadata.continue'));
-    const remainingPage = await call('GET', configMapsPath, { query: { limit: '2', continue: fresh } });
+    const newToken = String(late.at('metadata.continue'));
+    const remainingPage = await call('GET', configMapsPath, { query: { limit: '2', continue: newToken } });
     t.equal(remainingPage.code, 200, 'the new token continues at the latest revision');
     t.equal(remainingPage.at('items.0.metadata.name'), 'd');
     t.ok(Number(remainingPage.at('metadata.resourceVersion')) > Number(firstPage.at('metadata.resourceVersion')));
@@ -42,8 +42,8 @@ t.test('lists and watches', async (t) => {
   t.test('a list honours exact and minimum resourceVersions, and rejects invalid values', async (t) => {
     const revision = await revisionOf();
     await createConfigMap('e');
-    const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
-    const exactList = await call('GET', configMapsPath, { query: exact });
+    const exactQuery = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
+    const exactList = await call('GET', configMapsPath, { query: exactQuery });
     t.equal(exactList.at('metadata.resourceVersion'), revision);
     t.notMatch(exactList.text, '"name":"e"');
     t.match((await call('GET', configMapsPath, { query: { resourceVersion: revision } })).text, '"name":"e"');
@@ -72,7 +72,7 @@ t.test('lists and watches', async (t) => {
     t.strictSame(watch.events[1]?.object, labelled.json);
     t.equal(watch.traces[0], store.keepsTraces ? made.headers.traceparent : undefined);
     watch.stop();
-    await watch.ended;
+    await watch.finished;
   });
 
   t.test(
@@ -111,7 +111,7 @@ t.test('lists and watches', async (t) => {
       fieldSelector: 'metadata.name=t1',
     };
     const watch = await startWatch(server, query);
-    await watch.ended;
+    await watch.finished;
     t.strictSame(
       watch.events.map((event) => event.type),
       ['ADDED', 'BOOKMARK', 'BOOKMARK'],
@@ -123,12 +123,12 @@ t.test('lists and watches', async (t) => {
   t.test('a cache that missed events ends its watches, and recovers', async (t) => {
     const watch = await startWatch(server, { resourceVersion: await revisionOf() });
     store.breakWatches();
-    await watch.ended;
+    await watch.finished;
     t.match(watch.events.at(-1), { type: 'ERROR', object: { code: 410, reason: 'Expired' } });
     await createConfigMap('after');
     t.match((await call('GET', configMapsPath)).text, '"name":"after"');
     const expiredWatch = await startWatch(server, { resourceVersion: '2' });
-    await expiredWatch.ended;
+    await expiredWatch.finished;
     t.match(expiredWatch.events, [{ type: 'ERROR', object: { code: 410, message: /^too old resource version: 2 / } }]);
   });
 

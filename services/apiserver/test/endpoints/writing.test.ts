@@ -121,10 +121,10 @@ t.test('writing', async (t) => {
 
   t.test('finalizers block deletions, and express the propagation policy', async (t) => {
     await create(maps, { metadata: { name: 'f', finalizers: ['e.com/x'] } });
-    const gone = await call('DELETE', `${maps}/f`, { body: { propagationPolicy: 'Foreground' } });
-    t.strictSame(gone.at('metadata.finalizers'), ['e.com/x', 'foregroundDeletion']);
-    t.match(gone.at('metadata.deletionTimestamp'), /Z$/);
-    t.equal(gone.at('metadata.deletionGracePeriodSeconds'), 0);
+    const deleteResponse = await call('DELETE', `${maps}/f`, { body: { propagationPolicy: 'Foreground' } });
+    t.strictSame(deleteResponse.at('metadata.finalizers'), ['e.com/x', 'foregroundDeletion']);
+    t.match(deleteResponse.at('metadata.deletionTimestamp'), /Z$/);
+    t.equal(deleteResponse.at('metadata.deletionGracePeriodSeconds'), 0);
     const addFinalizerPatch = { metadata: { finalizers: ['e.com/x', 'e.com/y', 'foregroundDeletion'] } };
     t.match(
       codeAndMessage(await call('PATCH', `${maps}/f`, { body: addFinalizerPatch, headers: merge })),
@@ -262,8 +262,8 @@ t.test('writing', async (t) => {
     });
     const conditionsOf = async (name: string) =>
       (await call('GET', `${podsPath}/${name}`)).at('status.conditions');
-    const disrupted = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' };
-    t.match(await conditionsOf('one'), [{ type: 'Ready' }, disrupted]);
+    const disruptionCondition = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' };
+    t.match(await conditionsOf('one'), [{ type: 'Ready' }, disruptionCondition]);
     t.match(codeAndMessage(await evict('two')), '429 Cannot evict pod');
     t.match(await conditionsOf('two'), [{ type: 'Ready' }]);
     t.match(
@@ -278,12 +278,12 @@ t.test('writing', async (t) => {
 
   t.test('subresources add containers to a running pod, and resize it', async (t) => {
     await create(podsPath, makePod('live'));
-    const debug = {
+    const debugPatch = {
       spec: { ephemeralContainers: [{ name: 'debug', image: 'busybox', targetContainerName: 'c' }] },
     };
     const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
     const addResponse = await call('PATCH', `${podsPath}/live/ephemeralcontainers`, {
-      body: debug,
+      body: debugPatch,
       headers: strategic,
     });
     t.equal(addResponse.code, 200, codeAndMessage(addResponse));

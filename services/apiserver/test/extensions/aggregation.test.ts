@@ -14,7 +14,7 @@ import { startExtension, type TestExtension } from './extension-server.js';
 
 const apiServicesPath = '/apis/apiregistration.k8s.io/v1/apiservices';
 const wardleApiName = 'v1alpha1.wardle.example.com';
-const flunders = '/apis/wardle.example.com/v1alpha1/namespaces/default/flunders';
+const flundersPath = '/apis/wardle.example.com/v1alpha1/namespaces/default/flunders';
 const aggregatedMediaType = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
 function asArray(value: unknown): readonly unknown[] {
@@ -77,7 +77,7 @@ t.test('an extension apiserver', async (t) => {
     };
     await post(server, apiServicesPath, { metadata: { name: wardleApiName }, spec });
     await eventually('no Service', async () => (await availabilityOf(server)) === 'False ServiceNotFound');
-    const unavailableResponse = await call('GET', flunders);
+    const unavailableResponse = await call('GET', flundersPath);
     t.strictSame([unavailableResponse.code, unavailableResponse.text], [503, 'service unavailable\n']);
     await post(server, '/api/v1/namespaces/default/services', service);
     await eventually('no slices', async () => (await availabilityOf(server)) === 'False EndpointsNotFound');
@@ -108,7 +108,7 @@ t.test('an extension apiserver', async (t) => {
       groups: ['system:masters', 'a,b'],
       extra: { 'example.com/Team': ['one', 'two'] },
     };
-    const response = await call('POST', flunders, {
+    const response = await call('POST', flundersPath, {
       user,
       body: { kind: 'Flunder' },
       query: { fieldManager: 'a b' },
@@ -119,20 +119,20 @@ t.test('an extension apiserver', async (t) => {
       [201, 'Flunder', 'yes'],
     );
     const proxiedRequest = extension.requests.at(-1);
-    t.match(proxiedRequest, { method: 'POST', url: `${flunders}?fieldManager=a%20b`, body: '{"kind":"Flunder"}' });
+    t.match(proxiedRequest, { method: 'POST', url: `${flundersPath}?fieldManager=a%20b`, body: '{"kind":"Flunder"}' });
     t.equal(proxiedRequest?.proxy, 'apiserver-0', 'the certificate is that of the published front proxy');
-    const header = (key: string) =>
+    const headerValues = (key: string) =>
       proxiedRequest?.headers[key]?.map((value) => Buffer.from(value, 'latin1').toString());
-    t.strictSame(header('x-remote-user'), ['jané']);
-    t.strictSame(header('x-remote-group'), ['system:masters', 'a,b']);
-    t.strictSame(header('x-remote-extra-example.com%2fteam'), ['one', 'two']);
-    t.equal(header('x-remote-extra-scopes'), undefined, 'extra headers from the client are dropped');
+    t.strictSame(headerValues('x-remote-user'), ['jané']);
+    t.strictSame(headerValues('x-remote-group'), ['system:masters', 'a,b']);
+    t.strictSame(headerValues('x-remote-extra-example.com%2fteam'), ['one', 'two']);
+    t.equal(headerValues('x-remote-extra-scopes'), undefined, 'extra headers from the client are dropped');
   });
 
   t.test('unauthorized or ambiguous requests do not reach the extension server', async (t) => {
     const requestsBefore = extension.requests.length;
     const nobody = { name: 'nobody', groups: ['system:authenticated'] };
-    t.equal((await call('GET', flunders, { user: nobody })).code, 403);
+    t.equal((await call('GET', flundersPath, { user: nobody })).code, 403);
     const root = '/apis/wardle.example.com/v1alpha1/namespaces';
     for (const path of [
       'default/flunders?/a',
@@ -148,7 +148,7 @@ t.test('an extension apiserver', async (t) => {
       );
     const trimmed = { name: 'jane', groups: ['system:masters', ' system:masters'] };
     t.equal(
-      (await call('GET', flunders, { user: trimmed })).code,
+      (await call('GET', flundersPath, { user: trimmed })).code,
       403,
       'a group with leading whitespace is rejected, because an HTTP header would lose the whitespace',
     );
@@ -156,19 +156,19 @@ t.test('an extension apiserver', async (t) => {
   });
 
   t.test('a redirect is not passed to the client, which would follow it with its credentials', async (t) => {
-    const { code, headers, text } = await call('GET', `${flunders}/moved`);
+    const { code, headers, text } = await call('GET', `${flundersPath}/moved`);
     t.match([code, text], [502, /^the backend attempted to redirect this request/]);
     t.equal(headers.location, undefined);
   });
 
   t.test('a response after the timeout leaves no connection open', async (t) => {
-    t.equal((await call('GET', `${flunders}/late`, { query: { timeout: '50ms' } })).code, 504);
+    t.equal((await call('GET', `${flundersPath}/late`, { query: { timeout: '50ms' } })).code, 504);
     await eventually('the connection is closed', async () => extension.lateClosed() === 1);
   });
 
   t.test('a watch is streamed', async (t) => {
     const transport = createInProcessTransport(world, server.apiserver.handler, admin);
-    const stream = await transport.stream({ method: 'GET', path: flunders, query: { watch: '1' } });
+    const stream = await transport.stream({ method: 'GET', path: flundersPath, query: { watch: '1' } });
     const events: string[] = [];
     for await (const { bytes } of stream) {
       events.push(Buffer.from(bytes).toString().trim());
@@ -183,7 +183,7 @@ t.test('an extension apiserver', async (t) => {
     const { port } = apiserver.secureAddress;
     const headers = { 'content-type': 'application/json' };
     const pair = { cert, key, ca: server.caPem, agent: false as const };
-    const target = { host: 'localhost', port, method: 'POST', path: flunders, headers };
+    const target = { host: 'localhost', port, method: 'POST', path: flundersPath, headers };
     const code = await new Promise((resolve, reject) => {
       const sent = request({ ...pair, ...target }, (response) => {
         response.resume();
@@ -200,7 +200,7 @@ t.test('an extension apiserver', async (t) => {
 
   t.test('an upgraded connection is forwarded', async (t) => {
     const { certPem: cert, keyPem: key } = server.identities.admin ?? {};
-    const url = `wss://localhost:${server.apiserver.secureAddress.port}${flunders}/one/connect`;
+    const url = `wss://localhost:${server.apiserver.secureAddress.port}${flundersPath}/one/connect`;
     const socket = new WebSocket(url, { cert, key, ca: server.caPem });
     const received = await new Promise((resolve, reject) => {
       socket.on('error', reject);
@@ -256,7 +256,7 @@ t.test('an extension apiserver', async (t) => {
     );
     t.equal(pick(wardleGroup, 'versions.0.freshness'), 'Stale');
     t.equal((await call('DELETE', `${apiServicesPath}/${wardleApiName}`)).code, 200);
-    await eventually('the API is removed', async () => (await call('GET', flunders)).code === 404);
+    await eventually('the API is removed', async () => (await call('GET', flundersPath)).code === 404);
   });
 
   t.test("the extension's ServiceAccount can delegate authentication and authorization", async (t) => {

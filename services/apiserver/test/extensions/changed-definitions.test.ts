@@ -114,9 +114,9 @@ t.test('changing a CRD that has stored objects', async (t) => {
   });
 
   await t.test('an older CRD cannot take a name that a newer CRD holds', async (t) => {
-    const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
-    const definitionPath = `${definitions}/crontabs.stable.example.com`;
-    await call('POST', definitions, { body: makeCrd({ plural: 'others', kind: 'Other' }) });
+    const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+    const definitionPath = `${crdsPath}/crontabs.stable.example.com`;
+    await call('POST', crdsPath, { body: makeCrd({ plural: 'others', kind: 'Other' }) });
     await eventually(
       'served',
       async () => (await call('GET', cronTabsPath.replace('crontabs', 'others'))).code === 200,

@@ -191,7 +191,7 @@ t.test('watches deliver converted objects in order', async (t) => {
     signal: stop.signal,
   });
   const receivedEvents: string[] = [];
-  const finished = (async () => {
+  const watchEnded = (async () => {
     for await (const { bytes } of stream)
       for (const line of Buffer.from(bytes).toString().split('\n').filter(Boolean)) {
         const event: unknown = JSON.parse(line);
@@ -204,7 +204,7 @@ t.test('watches deliver converted objects in order', async (t) => {
   await eventually('all events', () => receivedEvents.length === 5);
   t.strictSame(receivedEvents, ['ADDED a:0', 'MODIFIED a:1', 'MODIFIED a:2', 'MODIFIED a:3', 'DELETED a:3']);
   stop.abort();
-  await finished;
+  await watchEnded;
 });
 
 t.test(
@@ -221,10 +221,10 @@ t.test(
       headers: {},
       signal: new AbortController().signal,
     });
-    const finished = (async () => {
-      let events = 0;
-      for await (const _chunk of stream) events += 1;
-      return events;
+    const watchEnded = (async () => {
+      let eventCount = 0;
+      for await (const _chunk of stream) eventCount += 1;
+      return eventCount;
     })();
     await hook.close();
     const expectedError =
@@ -235,7 +235,7 @@ t.test(
       /^500 conversion webhook for stable.example.com\/v1, Kind/,
     );
     t.equal((await call('POST', v1, { body: { ...v1Type, metadata: { name: 'c' }, spec: {} } })).code, 201);
-    t.equal(await finished, 1, 'the watch ends, because it cannot deliver the new object');
+    t.equal(await watchEnded, 1, 'the watch ends, because it cannot deliver the new object');
     t.match(
       outcome(await call('GET', v1beta1Path)),
       /^500 conversion webhook for stable.example.com\/v1, Kind=CronTab/,
@@ -265,8 +265,8 @@ t.test('a conversion failure does not affect lists in other namespaces', async (
   const body = { spec: { versions: versions('v1beta1') } };
   t.equal((await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: merge })).code, 200);
   await eventually('the conversion fails', async () => (await call('GET', v1beta1Path)).code === 500);
-  const elsewhere = await call('GET', v1beta1Path.replace('/default/', '/kube-public/'));
-  t.strictSame([elsewhere.code, elsewhere.at('items')], [200, []], outcome(elsewhere));
+  const otherNamespaceList = await call('GET', v1beta1Path.replace('/default/', '/kube-public/'));
+  t.strictSame([otherNamespaceList.code, otherNamespaceList.at('items')], [200, []], outcome(otherNamespaceList));
   t.equal((await call('GET', `/apis/${group}/v1beta1/crontabs`)).code, 500);
   await hook.open();
   await eventually('the list works', async () => (await call('GET', v1beta1Path)).at('items.0.spec') !== undefined);
@@ -283,10 +283,10 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
       convertedObjects: objects.map((object) => edit(convertObject(object, desiredAPIVersion))),
     });
   };
-  const get = () => call('GET', `${v1beta1Path}/a`);
+  const getAsBeta = () => call('GET', `${v1beta1Path}/a`);
   const metadata = { labels: { is: 'new' }, annotations: { a: 'b' }, finalizers: ['x/y'], generation: 9 };
   editConvertedObjects((object) => ({ ...object, metadata: { ...object.metadata, ...metadata } }));
-  const convertedObject = await get();
+  const convertedObject = await getAsBeta();
   t.match(convertedObject.json, { metadata: { labels: { is: 'new' }, annotations: { a: 'b' }, generation: 1 } });
   t.equal(convertedObject.at('metadata.finalizers'), undefined);
 
@@ -311,7 +311,7 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   ];
   for (const [edit, message] of wrong) {
     editConvertedObjects(edit);
-    t.equal(outcome(await get()), `${errorPrefix} ${message}`);
+    t.equal(outcome(await getAsBeta()), `${errorPrefix} ${message}`);
   }
   const responses: [object, string][] = [
     [{ result: { status: 'Success' }, convertedObjects: [] }, 'returned 0 objects, expected 1'],
@@ -320,10 +320,10 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   ];
   for (const [response, message] of responses) {
     webhookBehavior.respond = () => response;
-    t.equal(outcome(await get()), `${errorPrefix} ${message}`);
+    t.equal(outcome(await getAsBeta()), `${errorPrefix} ${message}`);
   }
   webhookBehavior.code = 404;
-  t.equal(outcome(await get()), `${errorPrefix} failed: the server could not find the requested resource`);
+  t.equal(outcome(await getAsBeta()), `${errorPrefix} failed: the server could not find the requested resource`);
 });
 
 t.test('objects stay readable after the storage version has changed', async (t) => {
@@ -388,12 +388,12 @@ t.test('fields keep their owners in each version', async (t) => {
   t.strictSame(moved.at('spec'), { host: 'x', port: '1' }, 'the note is gone, the port still has an owner');
 
   await apply('v1beta1', 'old', { hostPort: 'x:1' });
-  const forced = await apply('v1', 'new', { host: 'y', port: '1' }, { labels: { a: 'b' } }, true);
-  t.strictSame(fieldsByManager(forced), { new: 'v1 f:host f:port' }, outcome(forced));
+  const forcedApply = await apply('v1', 'new', { host: 'y', port: '1' }, { labels: { a: 'b' } }, true);
+  t.strictSame(fieldsByManager(forcedApply), { new: 'v1 f:host f:port' }, outcome(forcedApply));
   await apply('v1beta1', 'old', { hostPort: 'y:1' });
   const query = { fieldManager: 'editor' };
-  const edited = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
-  t.strictSame(fieldsByManager(edited), { new: 'v1 f:host', editor: 'v1 f:port' }, outcome(edited));
+  const editResponse = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
+  t.strictSame(fieldsByManager(editResponse), { new: 'v1 f:host', editor: 'v1 f:port' }, outcome(editResponse));
 });
 
 t.test('a CRD with an invalid caBundle is not served until it is corrected', async (t) => {
@@ -426,17 +426,17 @@ t.test('a CRD with an invalid caBundle is not served until it is corrected', asy
 t.test('a no-op write migrates an object to the new storage version', async (t) => {
   const { server, call } = await startWithWebhook(t);
   const patch = (path: string, body: object) => call('PATCH', path, { headers: merge, body });
-  const definition = `${crdsPath}/crontabs.${group}`;
+  const crdPath = `${crdsPath}/crontabs.${group}`;
   for (const name of ['a', 'forgotten']) await call('POST', v1beta1Path, { body: makeBetaCronTab(name, 'x:1') });
   const touch = async () => (await patch(`${v1beta1Path}/a`, {})).at('metadata.resourceVersion');
   const initialVersion = await touch();
   t.equal(await touch(), initialVersion, 'an object in the storage version is not written');
-  await patch(definition, { spec: { versions: versions('v1beta1') } });
+  await patch(crdPath, { spec: { versions: versions('v1beta1') } });
   await eventually('written', async () => (await touch()) !== initialVersion);
   t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:1' } });
 
-  await patch(`${definition}/status`, { status: { storedVersions: ['v1beta1'] } });
-  await patch(definition, { spec: { versions: versions('v1beta1').slice(1), conversion: null } });
+  await patch(`${crdPath}/status`, { status: { storedVersions: ['v1beta1'] } });
+  await patch(crdPath, { spec: { versions: versions('v1beta1').slice(1), conversion: null } });
   await eventually('removed', async () => (await call('GET', `${v1}/a`)).code === 404);
   t.match((await call('GET', `${v1beta1Path}/a`)).json, { metadata: { generation: 1 }, spec: { hostPort: 'x:1' } });
   for (const path of [`${v1beta1Path}/forgotten`, v1beta1Path])

@@ -347,15 +347,15 @@ t.test('objects are deleted before their CRD', async (t) => {
   const [server, otherServer] = await twoServers(t);
   await createCrd(server, makeCrd(cronTabNames));
   await server.call('POST', cronTabsPath, { body: makeCronTab('x', { cronSpec: '* * * * *' }) });
-  const held = {
+  const finalizerObject = {
     ...makeCronTab('held', { cronSpec: '* * * * *' }),
     metadata: { name: 'held', finalizers: ['e.com/f'] },
   };
-  await server.call('POST', cronTabsPath, { body: held });
+  await server.call('POST', cronTabsPath, { body: finalizerObject });
   const path = `${crdsPath}/crontabs.stable.example.com`;
   const watched = [watchToEnd(server), watchToEnd(otherServer)];
-  const gone = await otherServer.call('DELETE', path);
-  t.match(gone.json, {
+  const deleteResponse = await otherServer.call('DELETE', path);
+  t.match(deleteResponse.json, {
     metadata: { finalizers: ['customresourcecleanup.apiextensions.k8s.io'] },
     status: { conditions: [{}, {}, { type: 'Terminating', status: 'True' }] },
   });

@@ -34,30 +34,30 @@ export interface TestExtension {
 const group = 'wardle.example.com';
 const version = 'v1alpha1';
 const root = `/apis/${group}/${version}`;
-const flunder = { name: 'flunders', singularName: 'flunder', namespaced: true, kind: 'Flunder' };
-const definition = 'com.example.wardle.v1alpha1.Flunder';
+const flunderResource = { name: 'flunders', singularName: 'flunder', namespaced: true, kind: 'Flunder' };
+const schemaName = 'com.example.wardle.v1alpha1.Flunder';
 
-const documents: Readonly<Record<string, object>> = {
+const documentsByPath: Readonly<Record<string, object>> = {
   [root]: {
     kind: 'APIResourceList',
     apiVersion: 'v1',
     groupVersion: `${group}/${version}`,
     resources: [
-      { ...flunder, verbs: ['create', 'get', 'list', 'watch'], shortNames: ['fl'] },
-      { ...flunder, name: 'flunders/status', singularName: '', verbs: ['get'] },
+      { ...flunderResource, verbs: ['create', 'get', 'list', 'watch'], shortNames: ['fl'] },
+      { ...flunderResource, name: 'flunders/status', singularName: '', verbs: ['get'] },
     ],
   },
   '/openapi/v2': {
     swagger: '2.0',
     paths: { [`${root}/flunders`]: { get: {} }, '/version/': { get: {} } },
-    definitions: { [definition]: { type: 'object' }, unused: { type: 'object' } },
+    definitions: { [schemaName]: { type: 'object' }, unused: { type: 'object' } },
   },
   [`/openapi/v3${root}`]: { openapi: '3.0.0', info: {}, paths: { [`${root}/flunders`]: {} } },
 };
-Object.assign(documents['/openapi/v2'] ?? {}, {
+Object.assign(documentsByPath['/openapi/v2'] ?? {}, {
   paths: {
     [`${root}/flunders`]: {
-      get: { responses: { 200: { description: 'OK', schema: { $ref: `#/definitions/${definition}` } } } },
+      get: { responses: { 200: { description: 'OK', schema: { $ref: `#/definitions/${schemaName}` } } } },
     },
     '/version/': { get: {} },
   },
@@ -85,7 +85,7 @@ export async function startExtension(
     const proxy = trusted ? String(socket.getPeerCertificate().subject.CN) : undefined;
     requests.push({ method, url, headers, body: Buffer.concat(pieces).toString(), proxy });
     const [path = ''] = url.split('?');
-    const document = documents[path];
+    const document = documentsByPath[path];
     const code = path === root ? state.discoveryCode : document === undefined ? 404 : 200;
     if (url.includes('watch=')) return watch(response);
     if (path.endsWith('/moved')) return response.writeHead(302, { location: 'https://127.0.0.1/' }).end('x');
@@ -110,8 +110,8 @@ export async function startExtension(
     },
     (request, response) => void respond(request, response),
   );
-  const echo = new WebSocketServer({ server });
-  echo.on('connection', (ws, { headers }) =>
+  const echoServer = new WebSocketServer({ server });
+  echoServer.on('connection', (ws, { headers }) =>
     ws.on('message', (data) => ws.send(`${headers['x-remote-user']}: ${String(data)}`)),
   );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

@@ -33,7 +33,7 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
     },
   };
   const names = { plural: 'crontabs', singular: 'crontab', kind: 'CronTab' };
-  const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+  const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
   const name = 'crontabs.stable.example.com';
   const openAPIV3Schema = { ...schema, 'x-kubernetes-preserve-unknown-fields': true };
   const versions = [
@@ -41,15 +41,15 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
     { name: 'v1alpha1', served: true, storage: false, schema: { openAPIV3Schema } },
   ];
   const spec = { group: 'stable.example.com', scope: 'Namespaced', names, versions };
-  const made = await call('POST', definitions, { body: { metadata: { name }, spec } });
+  const made = await call('POST', crdsPath, { body: { metadata: { name }, spec } });
   t.equal(made.code, 201, String(made.at('message')));
   const schemaName = 'com.example.stable.v1.CronTab';
-  const definitionOf = async (schemaKey: string): Promise<unknown> => {
+  const fetchDefinition = async (schemaKey: string): Promise<unknown> => {
     const allDefinitions = pick(await json(), 'definitions');
     return propertiesOf(allDefinitions)[schemaKey];
   };
-  await eventually('the definition is published', async () => (await definitionOf(schemaName)) !== undefined);
-  t.match(await definitionOf(schemaName), {
+  await eventually('the definition is published', async () => (await fetchDefinition(schemaName)) !== undefined);
+  t.match(await fetchDefinition(schemaName), {
     type: 'object',
     'x-kubernetes-group-version-kind': [{ group: 'stable.example.com', version: 'v1', kind: 'CronTab' }],
     properties: {
@@ -65,20 +65,20 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
     },
   });
   t.match(
-    await definitionOf('io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'),
+    await fetchDefinition('io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'),
     { properties: { creationTimestamp: { description: /CreationTimestamp is a timestamp/ } } },
     'programs look for these words in the output of kubectl explain',
   );
   const group = 'stable.example.com';
   t.strictSame(
-    await definitionOf('com.example.stable.v1alpha1.CronTab'),
+    await fetchDefinition('com.example.stable.v1alpha1.CronTab'),
     {
       type: 'object',
       'x-kubernetes-group-version-kind': [{ group, version: 'v1alpha1', kind: 'CronTab' }],
     },
     'clients reject unlisted fields, so a root that preserves unknown fields lists no properties',
   );
-  const specProperties = pick(await definitionOf(schemaName), 'properties.spec.properties');
+  const specProperties = pick(await fetchDefinition(schemaName), 'properties.spec.properties');
   t.strictSame(
     pick(specProperties, 'cronSpec'),
     { type: 'string', description: 'when' },
@@ -91,7 +91,7 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
     'a nullable field has no type, because OpenAPI v2 cannot express null',
   );
   t.strictSame(pick(specProperties, 'free'), { 'x-kubernetes-preserve-unknown-fields': true });
-  t.match(await definitionOf(`${schemaName}List`), {
+  t.match(await fetchDefinition(`${schemaName}List`), {
     properties: { items: { items: { $ref: `#/definitions/${schemaName}` } } },
   });
   t.ok(
@@ -110,8 +110,8 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
   t.not(documentAfter.headers.etag, documentBefore.headers.etag);
   t.equal((await getProtobufDocument()).headers.etag, documentAfter.headers.etag, 'the ETag is stable');
 
-  await call('DELETE', `${definitions}/${name}`);
-  await eventually('the definition is removed', async () => (await definitionOf(schemaName)) === undefined);
+  await call('DELETE', `${crdsPath}/${name}`);
+  await eventually('the definition is removed', async () => (await fetchDefinition(schemaName)) === undefined);
   t.equal((await getProtobufDocument()).headers.etag, documentBefore.headers.etag);
 });
 
@@ -139,8 +139,8 @@ t.test('requests for other paths do not build the OpenAPI documents', async (t) 
     trace: newTraceparent(createRealWorld({ host: 'client' }).random),
     signal: new AbortController().signal,
   };
-  const documentsOf = () => t.fail('the documents were built') as never;
+  const buildDocuments = () => t.fail('the documents were built') as never;
   const turn = () => Promise.resolve();
   for (const path of ['/', '/metrics', '/version', '/openid/v1/jwks'])
-    t.equal(await openApi(call, path, turn, documentsOf), undefined);
+    t.equal(await openApi(call, path, turn, buildDocuments), undefined);
 });

@@ -8,7 +8,7 @@ fc.configureGlobal({ seed: 1 });
  * Sends random valid and invalid schemas and random objects. The server must not return 5xx, and must
  * accept a stored object that is sent back unchanged.
  */
-const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const fieldNames = fc.constantFrom(
@@ -100,7 +100,7 @@ const { sound } = fc.letrec((tie) => ({
   ),
 }));
 
-function definition(plural: string, properties: object) {
+function makeCrd(plural: string, properties: object) {
   return {
     metadata: { name: `${plural}.fuzz.example.com` },
     spec: {
@@ -124,8 +124,8 @@ t.test('a CRD with a random schema causes no server error', async (t) => {
   t.teardown(() => server.stop());
   await fc.assert(
     fc.asyncProperty(schema, async (spec) => {
-      const response = await server.call('POST', definitions, {
-        body: definition('any', { spec }),
+      const response = await server.call('POST', crdsPath, {
+        body: makeCrd('any', { spec }),
         query: { dryRun: 'All' },
       });
       if (response.code >= 500) throw new Error(response.text);
@@ -142,7 +142,7 @@ t.test('custom objects with random content cause no unexpected server error', as
     fc.asyncProperty(sound, fc.array(value, { minLength: 4, maxLength: 4 }), async (spec, values) => {
       crdCount += 1;
       const plural = `x${crdCount}`;
-      const made = await server.call('POST', definitions, { body: definition(plural, { spec }) });
+      const made = await server.call('POST', crdsPath, { body: makeCrd(plural, { spec }) });
       if (made.code !== 201) throw new Error(made.text);
       const collectionPath = `/apis/fuzz.example.com/v1/${plural}`;
       await eventually('served', async () => (await server.call('GET', collectionPath)).code === 200);
@@ -165,12 +165,12 @@ t.test('custom objects with random content cause no unexpected server error', as
         // Kubernetes also returns 500 for an apply that does not fit the schema.
         if (applyResponse.code >= 500 && !applyResponse.text.includes('failed to create typed patch object'))
           throw new Error(applyResponse.text);
-        const got = await server.call('GET', path);
-        if (got.code === 404) continue;
-        const put = await server.call('PUT', path, { body: got.json });
-        if (put.code !== 200) throw new Error(`${JSON.stringify(got.json)} ${put.text}`);
+        const getResponse = await server.call('GET', path);
+        if (getResponse.code === 404) continue;
+        const put = await server.call('PUT', path, { body: getResponse.json });
+        if (put.code !== 200) throw new Error(`${JSON.stringify(getResponse.json)} ${put.text}`);
       }
-      await server.call('DELETE', `${definitions}/${plural}.fuzz.example.com`);
+      await server.call('DELETE', `${crdsPath}/${plural}.fuzz.example.com`);
     }),
     { numRuns: 25 },
   );

@@ -61,8 +61,8 @@ t.test('transcoding JSON gives the same message or error as encoding the object'
     outcomes.find(({ actualHex, expectedHex }) => actualHex !== expectedHex),
     undefined,
   );
-  const errors = outcomes.filter(({ expectedHex }) => expectedHex.startsWith('error')).length;
-  t.ok(errors > 0 && errors < outcomes.length / 4, `${errors} of ${outcomes.length} objects are mistyped`);
+  const errorCount = outcomes.filter(({ expectedHex }) => expectedHex.startsWith('error')).length;
+  t.ok(errorCount > 0 && errorCount < outcomes.length / 4, `${errorCount} of ${outcomes.length} objects are mistyped`);
 });
 
 /** Visits all fields, and returns the maps of quantities. */

@@ -80,15 +80,15 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       const random = randomObject(draw, kind.schema, 0);
       const name = draw(fc.constantFrom, ...Object.keys(random), '');
       const body = { ...sample, ...(name === '' ? {} : { [name]: random[name] }) };
-      const { object: decoded } = tryDecode(kind, body);
+      const { object: decodedObject } = tryDecode(kind, body);
       const made = await send(server, { method: 'POST', path, body });
-      if (made.code !== 201 || decoded === undefined) return;
+      if (made.code !== 201 || decodedObject === undefined) return;
       acceptedCount += 1;
-      applyLateRules(kind, decoded);
+      applyLateRules(kind, decodedObject);
       const update = async () => {
-        const got = await send(server, { method: 'GET', path: samplePath });
-        const body = isObject(got.json) ? got.json : {};
-        return [got, await send(server, { method: 'PUT', path: samplePath, body })] as const;
+        const getResponse = await send(server, { method: 'GET', path: samplePath });
+        const body = isObject(getResponse.json) ? getResponse.json : {};
+        return [getResponse, await send(server, { method: 'PUT', path: samplePath, body })] as const;
       };
       let [got, put] = await update();
       // The server writes the status of some new objects, such as CustomResourceDefinitions.
@@ -97,10 +97,10 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       await send(server, { method: 'DELETE', path: samplePath, body: { gracePeriodSeconds: 0 } });
       // Defaults replace zero values.
       const isDefaulted = (loss: string) => /: (0|"") became (?!undefined)/.test(loss);
-      const stored = Object.entries(decoded);
+      const stored = Object.entries(decodedObject);
       const fields = Object.fromEntries(stored.filter(([field]) => !serverManagedFields.has(field)));
       // The stringData of a Secret replaces its data with the same keys.
-      const replaced = Object.keys(decoded.stringData ?? {}).map((key) => `data.${key}:`);
+      const replaced = Object.keys(decodedObject.stringData ?? {}).map((key) => `data.${key}:`);
       const ignored = [...(fieldsSetOnCreate[kind.kind] ?? []), ...replaced];
       for (const response of [made, got, put, secondGet]) {
         const losses = lostFields(fields, response.json, '').filter(

@@ -152,10 +152,10 @@ for (const { kind, path, body } of targets) {
         patch,
         query,
         fc.constantFrom('', '', '', '/status', '/scale'),
-        async (drawn, parameters, sub) => {
+        async (randomPatch, parameters, sub) => {
           // An apply without apiVersion and kind is rejected before its fields are read.
           const typeMeta = { apiVersion: groupVersionOf(kind), kind: kind.kind };
-          const patchBody = type.includes('apply') && isObject(drawn) ? { ...typeMeta, ...drawn } : drawn;
+          const patchBody = type.includes('apply') && isObject(randomPatch) ? { ...typeMeta, ...randomPatch } : randomPatch;
           await ensureObjectExists();
           if (sub === '') await patchAndVerify(samplePath, type, patchBody, parameters);
           else

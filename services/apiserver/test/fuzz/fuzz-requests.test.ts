@@ -231,9 +231,9 @@ t.test('watches with random parameters cause no unexpected server error', async 
     '/api/v1/pods',
     '/apis/apps/v1/deployments',
   );
-  const property = fc.asyncProperty(watched, query, accept, async (requestPath, parameters, form) => {
+  const property = fc.asyncProperty(watched, query, accept, async (requestPath, parameters, mediaType) => {
     const timed = { timeoutSeconds: '1', ...parameters, watch: 'true' };
-    await send(server, { method: 'GET', path: requestPath, query: timed, headers: { accept: form } });
+    await send(server, { method: 'GET', path: requestPath, query: timed, headers: { accept: mediaType } });
   });
   await checkProperty(t, 'a watch', property, runCount / 2);
 });

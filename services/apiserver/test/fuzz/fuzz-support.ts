@@ -7,8 +7,8 @@ import { admin, pick, type TestServer } from '../harness.js';
  * `KUBELAB_FUZZ_RUNS=20` makes the tests run 20 times as many cases, with a random seed. `KUBELAB_FUZZ_SEED`
  * repeats a failed run.
  */
-const factor = Number(process.env.KUBELAB_FUZZ_RUNS ?? '1');
-const fixedSeed = process.env.KUBELAB_FUZZ_SEED ?? (factor === 1 ? '1' : undefined);
+const runsMultiplier = Number(process.env.KUBELAB_FUZZ_RUNS ?? '1');
+const fixedSeed = process.env.KUBELAB_FUZZ_SEED ?? (runsMultiplier === 1 ? '1' : undefined);
 /**
  * Limit for the CPU time of one request, because all other requests have to wait meanwhile. The largest
  * bodies take over a second on a slow machine, and a quadratic algorithm would take far longer.
@@ -58,7 +58,7 @@ export async function send(server: TestServer, request: FuzzRequest): Promise<Fu
   stream.cancel();
   const { user, system } = process.cpuUsage(cpuUsageBefore);
   const text = Buffer.concat(chunks).toString();
-  const summary = `${describe(request)} -> ${stream.code} ${text.slice(0, 500)}`;
+  const summary = `${describeRequest(request)} -> ${stream.code} ${text.slice(0, 500)}`;
   if (stream.code >= 500 && !expected500Errors.test(text)) throw new Error(summary);
   if ((user + system) / 1_000 > cpuTimeMsMax) throw new Error(`${(user + system) / 1_000} ms: ${summary}`);
   const isJson = stream.headers['content-type']?.startsWith('application/json') === true;
@@ -72,7 +72,7 @@ function isWatch({ query, path }: FuzzRequest): boolean {
   return path.includes('/watch/') || ['true', '1'].includes(query?.watch ?? '');
 }
 
-function describe({ method, path, query, headers, body }: FuzzRequest): string {
+function describeRequest({ method, path, query, headers, body }: FuzzRequest): string {
   const bodyPreview =
     body instanceof Uint8Array
       ? Buffer.from(body).toString('base64').slice(0, 2_000)
@@ -88,7 +88,7 @@ export async function checkProperty<T extends unknown[]>(
   runCount: number,
 ): Promise<void> {
   const seed = fixedSeed === undefined ? {} : { seed: Number(fixedSeed) };
-  const result = await fc.check(property, { numRuns: runCount * factor, ...seed, endOnFailure: false });
+  const result = await fc.check(property, { numRuns: runCount * runsMultiplier, ...seed, endOnFailure: false });
   const error = result.errorInstance instanceof Error ? result.errorInstance.stack : result.errorInstance;
   const failureDetails = result.failed
     ? `KUBELAB_FUZZ_SEED=${result.seed} path ${result.counterexamplePath}: ${error}\nby ${fc.stringify(result.counterexample)}`

@@ -31,10 +31,10 @@ t.test('a random object is rejected, or can be written back, shown as a Table an
     if (status.code >= 500) throw new Error(`status: ${status.text}`);
     const printed = await call('GET', samplePath, { headers: table });
     if (printed.code !== 200) throw new Error(`not printed: ${printed.text}`);
-    const deleted = await call('DELETE', samplePath, {
+    const deleteResponse = await call('DELETE', samplePath, {
       body: { propagationPolicy: 'Background', gracePeriodSeconds: 0 },
     });
-    if (deleted.code !== 200) throw new Error(`not deleted: ${deleted.text}`);
+    if (deleteResponse.code !== 200) throw new Error(`not deleted: ${deleteResponse.text}`);
   };
 
   for (const kind of [...kinds, ...viewKinds].filter((candidate) => candidate.kind !== 'Namespace')) {

@@ -88,8 +88,8 @@ t.test('a retried apply owns only the fields that it sent', async (t) => {
     query: { fieldManager: 'applier' },
   });
   t.equal(applyResponse.code, 200);
-  const entries = applyResponse.at('metadata.managedFields') as { manager: string; fieldsV1: unknown }[];
-  const applierEntry = entries.find(({ manager }) => manager === 'applier');
+  const managedFields = applyResponse.at('metadata.managedFields') as { manager: string; fieldsV1: unknown }[];
+  const applierEntry = managedFields.find(({ manager }) => manager === 'applier');
   const item = { '.': {}, 'f:name': {}, 'f:port': {} };
   t.strictSame(applierEntry?.fieldsV1, {
     'f:spec': { 'f:ports': { 'k:{"port":81,"protocol":"TCP"}': item } },

@@ -113,13 +113,13 @@ t.test('Lease renewals are not recorded, and Node heartbeats are recorded withou
 });
 
 t.test('a record is marked as a rollout only if the pod template is new', async (t) => {
-  const deployments = '/apis/apps/v1/namespaces/default/deployments';
+  const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
   const labels = { app: 'shop' };
   const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } };
-  await call('POST', deployments, { body: { metadata: { name: 'shop' }, spec } });
-  await merge(`${deployments}/shop/scale`, { spec: { replicas: 3 } });
-  await merge(`${deployments}/shop`, { spec: { template: { metadata: { annotations: { a: 'b' } } } } });
-  await call('DELETE', `${deployments}/shop`);
+  await call('POST', deploymentsPath, { body: { metadata: { name: 'shop' }, spec } });
+  await merge(`${deploymentsPath}/shop/scale`, { spec: { replicas: 3 } });
+  await merge(`${deploymentsPath}/shop`, { spec: { template: { metadata: { annotations: { a: 'b' } } } } });
+  await call('DELETE', `${deploymentsPath}/shop`);
   t.strictSame(
     recordsOf('shop').map(({ subresource, isRollout }) => [subresource, isRollout === true]),
     [

@@ -4,7 +4,7 @@ import t from 'tap';
 import { WriteTraceSampler, type RequestHead } from '../../src/request/change-traces.js';
 import { admin } from '../harness.js';
 
-const deployments = '/apis/apps/v1/namespaces/default/deployments';
+const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
 const user = (name: string, ...groups: string[]) => ({ name, groups });
 
 t.test('user writes are traced; reads, dry runs, Leases, Events and system components are not', async (t) => {
@@ -12,7 +12,7 @@ t.test('user writes are traced; reads, dry runs, Leases, Events and system compo
   const isTraced = (overrides: Partial<RequestHead>) =>
     sampler.keeps({
       method: 'PATCH',
-      path: `${deployments}/web`,
+      path: `${deploymentsPath}/web`,
       query: {},
       headers: {},
       user: admin,
@@ -37,7 +37,7 @@ t.test('the number of traced changes each second is limited', async (t) => {
   let nowMs = 5_000;
   const sampler = new WriteTraceSampler({ monotonicMs: () => nowMs }, 3);
   const countTraced = () => {
-    const request = { method: 'POST', path: deployments, query: {}, headers: {}, user: admin };
+    const request = { method: 'POST', path: deploymentsPath, query: {}, headers: {}, user: admin };
     return Array.from({ length: 10 }, () => sampler.keeps(request)).filter(Boolean).length;
   };
   t.equal(countTraced(), 3);

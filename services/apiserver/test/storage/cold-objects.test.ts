@@ -31,11 +31,11 @@ t.test('earlier versions and Events are packed, and clients read them as before'
     packs.calls.some(({ args: [objects] }) => objects.some(({ key }) => key.includes(resource)));
   await eventually('both are packed', async () => isPacked('/pods/') && isPacked('/events/'));
 
-  const firstItem = async (resource: string, query: Record<string, string>) =>
+  const fetchFirstItem = async (resource: string, query: Record<string, string>) =>
     (await call('GET', `${namespace}/${resource}`, { query })).at('items.0');
   const resourceVersion = String(pod.at('metadata.resourceVersion'));
-  t.strictSame(await firstItem('pods', { resourceVersion, resourceVersionMatch: 'Exact' }), itemOf(pod));
-  t.strictSame(await firstItem('events', { fieldSelector: 'involvedObject.name=a' }), itemOf(event));
+  t.strictSame(await fetchFirstItem('pods', { resourceVersion, resourceVersionMatch: 'Exact' }), itemOf(pod));
+  t.strictSame(await fetchFirstItem('events', { fieldSelector: 'involvedObject.name=a' }), itemOf(event));
   const stream = await createInProcessTransport(world, apiserver.handler, admin).stream({
     method: 'GET',
     path: `${namespace}/pods`,

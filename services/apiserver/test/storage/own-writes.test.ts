@@ -11,7 +11,7 @@ import { StoredObject } from '../../src/storage/stored-object.js';
 const key = '/registry/core/configmaps/default/a';
 const configMapJson = (data: string) =>
   `${JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a' }, data: { data } })}\n`;
-const event = (value: string) => ({
+const keyValueOf = (value: string) => ({
   key: Buffer.from(key),
   value: Buffer.from(value),
   createRevision: 7,
@@ -22,7 +22,7 @@ const event = (value: string) => ({
 
 t.test('a cached local write equals the decoded object, even after it left the event window', async (t) => {
   const ownWrites = new PendingWrites();
-  const kv = event(configMapJson('ü\n"resourceVersion"'));
+  const kv = keyValueOf(configMapJson('ü\n"resourceVersion"'));
   ownWrites.add(key, new WrittenValue(kv.value.toString()));
   const json = ownWrites.take(key, kv);
   t.ok(json);
@@ -37,14 +37,14 @@ t.test('a cached local write equals the decoded object, even after it left the e
 t.test("the cached value of a failed write is not used for another writer's event", async (t) => {
   const ownWrites = new PendingWrites();
   ownWrites.add(key, new WrittenValue(configMapJson('mine')));
-  t.equal(ownWrites.take(key, event(configMapJson('ours'))), undefined);
+  t.equal(ownWrites.take(key, keyValueOf(configMapJson('ours'))), undefined);
 });
 
 t.test('namespace and name are selected by the key, without decoding the object', async (t) => {
   const request = { query: {} } as Parameters<typeof selection>[3];
   const { selects } = selection(configMapKind, 'a', 'b', request);
   const selected = ['a/b', 'a/ab', 'a/ba', 'ab/b', 'b/b'].filter((path) => {
-    const kv = { ...event(''), key: Buffer.from(`/registry/core/configmaps/${path}`) };
+    const kv = { ...keyValueOf(''), key: Buffer.from(`/registry/core/configmaps/${path}`) };
     return selects(new StoredObject(configMapKind, kv, Buffer.from('no JSON')));
   });
   t.strictSame(selected, ['a/b']);

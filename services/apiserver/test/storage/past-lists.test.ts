@@ -40,9 +40,9 @@ t.test('a list at a past revision has the objects of that time, without reading 
     return range(request, options);
   };
   for (const { revision, items } of snapshots) {
-    const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
-    t.strictSame(summarizeItems(await server.call('GET', configMapsPath, { query: exact })), items, `at ${revision}`);
-    const firstPage = await server.call('GET', configMapsPath, { query: { ...exact, limit: '1' } });
+    const exactQuery = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
+    t.strictSame(summarizeItems(await server.call('GET', configMapsPath, { query: exactQuery })), items, `at ${revision}`);
+    const firstPage = await server.call('GET', configMapsPath, { query: { ...exactQuery, limit: '1' } });
     const token = firstPage.at('metadata.continue');
     const remainingPage =
       token === undefined ? [] : await server.call('GET', configMapsPath, { query: { continue: `${token}` } });
@@ -64,6 +64,6 @@ t.test('a revision that the store has compacted is refused', async (t) => {
   const [{ revision } = { revision: '' }, , , { revision: later } = { revision: '' }] =
     await writeHistory(server);
   await server.store.compact(Number(later));
-  const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
-  t.equal((await server.call('GET', configMapsPath, { query: exact })).code, 410);
+  const exactQuery = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
+  t.equal((await server.call('GET', configMapsPath, { query: exactQuery })).code, 410);
 });

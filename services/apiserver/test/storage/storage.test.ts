@@ -27,18 +27,18 @@ class CountingStore extends FaultyStore {
   ranges: string[] = [];
   watches = 0;
   /** Responses to range requests wait for this promise. */
-  held: Promise<void> = Promise.resolve();
+  rangeGate: Promise<void> = Promise.resolve();
   /**
    * Loses the response to the next transaction, which may be executed or not, and
    * calls `meanwhile` before the error.
    */
-  loses: { readonly executed: boolean; readonly meanwhile: () => Promise<unknown> } | undefined;
+  loses: { readonly isExecuted: boolean; readonly meanwhile: () => Promise<unknown> } | undefined;
 
   override async txn(request: TxnRequest): Promise<TxnResponse> {
     const { loses } = this;
     this.loses = undefined;
     if (loses === undefined) return super.txn(request);
-    if (loses.executed) await super.txn(request);
+    if (loses.isExecuted) await super.txn(request);
     await loses.meanwhile();
     throw storeError('unavailable', { mayHaveExecuted: true });
   }
@@ -47,7 +47,7 @@ class CountingStore extends FaultyStore {
     const response = await super.range(request);
     if (request.rangeEnd === undefined) return response;
     this.ranges.push(new TextDecoder().decode(request.key));
-    await this.held;
+    await this.rangeGate;
     return response;
   }
 
@@ -90,11 +90,11 @@ t.test('unused kinds are preloaded, so that a first watch can start at an earlie
   const cache = storage.cache(configMapKind);
   t.ok(cache.loaded);
   cache.assertRetained(startRevision);
-  await storage.fresh(configMapKind);
+  await storage.consistentCache(configMapKind);
   const eventNames: string[] = [];
   cache.subscribe(startRevision, {
-    event: ({ current }) => eventNames.push(current?.object.metadata.name ?? ''),
-    gone: () => t.fail('the revision should still be cached'),
+    onEvent: ({ current }) => eventNames.push(current?.object.metadata.name ?? ''),
+    onExpired: () => t.fail('the revision should still be cached'),
   });
   t.strictSame(eventNames, ['a']);
 });
@@ -104,9 +104,9 @@ t.test('all kinds share one watch of the store, and are loaded when they are fir
   t.equal(store.watches, 1);
   t.notOk(store.ranges.some((key) => key.includes('configmaps')));
   await store.put('ConfigMap', 'a');
-  const cache = await storage.fresh(configMapKind);
+  const cache = await storage.consistentCache(configMapKind);
   t.equal(cache.all().length, 1);
-  await storage.fresh(configMapKind);
+  await storage.consistentCache(configMapKind);
   t.equal(store.ranges.filter((key) => key.includes('configmaps')).length, 1);
   t.equal(store.watches, 1);
   storage.cache(secretKind).get('/registry/core/secrets/default/x');
@@ -117,15 +117,15 @@ t.test('a write during the loading of a kind appears once, also for watchers', a
   const { storage, store } = await startStorage(t);
   await store.put('ConfigMap', 'a');
   let release = () => {};
-  store.held = new Promise((resolve) => {
+  store.rangeGate = new Promise((resolve) => {
     release = resolve;
   });
-  const fresh = storage.fresh(configMapKind);
+  const loadingCache = storage.consistentCache(configMapKind);
   await eventually('loading has started', () => store.ranges.some((key) => key.includes('configmaps')));
   await store.put('ConfigMap', 'b');
   await store.put('ConfigMap', 'a');
   release();
-  const cache = await fresh;
+  const cache = await loadingCache;
   await cache.waitFor(await storage.currentRevision());
   t.strictSame(
     cache.all().map(({ key }) => key.split('/').at(-1)),
@@ -133,8 +133,8 @@ t.test('a write during the loading of a kind appears once, also for watchers', a
   );
   const eventRevisions: number[] = [];
   cache.subscribe(cache.revision, {
-    event: ({ revision }) => eventRevisions.push(revision),
-    gone: () => t.fail('the subscription should not expire'),
+    onEvent: ({ revision }) => eventRevisions.push(revision),
+    onExpired: () => t.fail('the subscription should not expire'),
   });
   await store.put('ConfigMap', 'c');
   await eventually('an event', () => eventRevisions.length > 0);
@@ -144,17 +144,17 @@ t.test('a write during the loading of a kind appears once, also for watchers', a
 t.test('a kind with many objects is read in pages of one revision', async (t) => {
   const { storage, store } = await startStorage(t);
   for (let index = 0; index < 1_200; index += 1) await store.put('ConfigMap', `c-${index}`);
-  const cache = await storage.fresh(configMapKind);
+  const cache = await storage.consistentCache(configMapKind);
   t.equal(cache.size, 1_200);
   t.equal(store.ranges.filter((key) => key.includes('configmaps')).length, 3);
 });
 
 t.test('a write outside of the watched range does not delay a list', async (t) => {
   const { storage, store } = await startStorage(t);
-  await storage.fresh(podKind);
+  await storage.consistentCache(podKind);
   const success = [{ type: 'put' as const, key: toBytes('/elsewhere'), value: toBytes('x') }];
   await store.txn({ compare: [], success, failure: [] });
-  const cache = await storage.fresh(eventKind);
+  const cache = await storage.consistentCache(eventKind);
   t.equal(cache.revision, await storage.currentRevision());
 });
 
@@ -169,19 +169,19 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
       version: 1,
       lease: 0n,
     });
-  const expected = new Map<string, number>();
+  const expectedRevisions = new Map<string, number>();
   let seed = 7;
   for (let index = 1; index <= 2_000; index += 1) {
     seed = (seed * 1_103_515_245 + 12_345) % 2 ** 31;
     const name = `n${seed % 97}`;
     if (seed % 3 === 0) {
-      t.equal(sorted.delete(`/p/${name}`), expected.delete(name));
+      t.equal(sorted.delete(`/p/${name}`), expectedRevisions.delete(name));
     } else {
       sorted.set(stored(name, index));
-      expected.set(name, index);
+      expectedRevisions.set(name, index);
     }
   }
-  const names = [...expected.keys()].sort();
+  const names = [...expectedRevisions.keys()].sort();
   const slicedObjects = sorted.slice('/p/');
   t.strictSame(
     slicedObjects.map(({ key }) => key),
@@ -189,7 +189,7 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
   );
   t.strictSame(
     slicedObjects.map(({ revision }) => revision),
-    names.map((name) => expected.get(name)),
+    names.map((name) => expectedRevisions.get(name)),
   );
   const whole = sorted.all();
   t.strictSame(whole, slicedObjects);
@@ -212,25 +212,25 @@ t.test('a write whose response is lost is applied exactly once, even with concur
     await store.put('ConfigMap', name);
   };
   const startRevision = await storage.currentRevision();
-  store.loses = { executed: true, meanwhile: () => writeTwice('a') };
+  store.loses = { isExecuted: true, meanwhile: () => writeTwice('a') };
   const made = await storage.create(configMapKind, makeConfigMap('a'), writeOptions);
   t.equal(made.metadata.resourceVersion, String(startRevision + 1), 'the lost write created the object');
 
   const originalObject = await storage.get(configMapKind, 'default', 'a');
   if (originalObject === undefined) throw new Error('the object is missing');
-  store.loses = { executed: true, meanwhile: () => writeTwice('a') };
+  store.loses = { isExecuted: true, meanwhile: () => writeTwice('a') };
   const replacedObject = await storage.replace(configMapKind, originalObject, { ...originalObject, data: { key: 'value' } }, writeOptions);
   t.equal(replacedObject.metadata.resourceVersion, String(startRevision + 4));
 
   const latestObject = await storage.get(configMapKind, 'default', 'a');
-  store.loses = { executed: true, meanwhile: () => store.put('ConfigMap', 'a') };
+  store.loses = { isExecuted: true, meanwhile: () => store.put('ConfigMap', 'a') };
   t.ok(
     (await storage.remove(configMapKind, latestObject ?? originalObject, writeOptions)) > 0,
     'removed, then recreated by another writer',
   );
 
-  store.loses = { executed: false, meanwhile: () => writeTwice('b') };
+  store.loses = { isExecuted: false, meanwhile: () => writeTwice('b') };
   await t.rejects(storage.create(configMapKind, makeConfigMap('b'), writeOptions), RacedError, 'another writer won');
-  store.loses = { executed: false, meanwhile: async () => undefined };
+  store.loses = { isExecuted: false, meanwhile: async () => undefined };
   t.ok(await storage.create(configMapKind, makeConfigMap('c'), writeOptions), 'an unapplied write is retried');
 });

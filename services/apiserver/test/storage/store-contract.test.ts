@@ -152,7 +152,7 @@ function canonicalize(value: unknown): unknown {
 }
 
 /** Returns all events of a watch up to the revision `through`, sorted by revision and key. */
-async function eventsOf(store: Store, request: WatchRequest, through: number): Promise<string> {
+async function collectEvents(store: Store, request: WatchRequest, through: number): Promise<string> {
   const watch = store.watch(request);
   const received: WatchResponse['events'][number][] = [];
   const progressTimer = setInterval(() => watch.requestProgress(), 20);
@@ -208,7 +208,7 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
       const through = (await memoryStore.status()).header.revision;
       const range = { key: toBytes(prefix), rangeEnd: prefixEnd(toBytes(prefix)) };
       const request = { ...range, startRevision: initialRevision + 1, prevKv: true, filters };
-      const [memoryResult, etcdResult] = await runOnBoth((store) => eventsOf(store, request, through));
+      const [memoryResult, etcdResult] = await runOnBoth((store) => collectEvents(store, request, through));
       t.equal(memoryResult, etcdResult, `seed ${seed}: events ${filters}`);
     }
     const through = (await memoryStore.status()).header.revision;

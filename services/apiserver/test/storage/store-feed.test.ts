@@ -7,7 +7,7 @@ import { openMemoryStore } from '../test-store.js';
 t.test('the feed forgets a key prefix when its last listener is removed', async (t) => {
   const world = createSimulation({ seed: 1 }).world('a');
   const feed = new StoreFeed(world, openMemoryStore(world), silentTelemetry(world, 'apiserver', 'a').log);
-  const createListener = () => ({ reload() {}, event() {}, onRevisionAdvanced() {} });
+  const createListener = () => ({ reload() {}, onEvent() {}, onRevisionAdvanced() {} });
   feed.listen('/registry/example.com/kind0/', createListener());
   for (let index = 0; index < 100; index += 1) {
     const listener = createListener();

@@ -5,7 +5,7 @@ import t from 'tap';
 import { readyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
-const deployments = '/apis/apps/v1/namespaces/default/deployments';
+const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const container = { name: 'c', image: 'i:1' };
 const labels = { a: 'b' };
@@ -27,7 +27,7 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
     t.match(pod.at('spec.containers'), [
       { resources: { requests: { cpu: '1' } }, ports: [{ hostPort: 80 }] },
     ]);
-    const deployment = await create(deployments, {
+    const deployment = await create(deploymentsPath, {
       metadata: { name: 'web' },
       spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
     });
@@ -39,7 +39,7 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   });
 
   t.test('an empty list does not change an immutable field', async (t) => {
-    const selector = await patch(`${deployments}/web`, { spec: { selector: { matchExpressions: [] } } });
+    const selector = await patch(`${deploymentsPath}/web`, { spec: { selector: { matchExpressions: [] } } });
     t.strictSame([selector.code, selector.at('metadata.generation')], [200, 1]);
     t.equal((await patch(`${v1}/pods/limited`, { spec: { hostAliases: [], nodeSelector: {} } })).code, 200);
   });
@@ -147,7 +147,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   const headers = { 'content-type': 'application/apply-patch+yaml' };
   const apply = (path: string, fieldManager: string, body: object) =>
     server.call('PATCH', path, { body, headers, query: { fieldManager } });
-  const deployment = (name: string, overrides = {}) => ({
+  const makeDeployment = (name: string, overrides = {}) => ({
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata: { name },
@@ -175,19 +175,19 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   });
 
   t.test('an apply to the object ignores status, and an apply to /status ignores spec', async (t) => {
-    const path = `${deployments}/reset`;
-    const body = { ...deployment('reset'), status: { replicas: 0 } };
+    const path = `${deploymentsPath}/reset`;
+    const body = { ...makeDeployment('reset'), status: { replicas: 0 } };
     t.notMatch((await apply(path, 'helm', body)).text, 'f:status');
     const status = { replicas: 3 };
-    const reported = { ...deployment('reset', { image: 'i:2' }), status };
+    const reported = { ...makeDeployment('reset', { image: 'i:2' }), status };
     t.equal((await apply(`${path}/status`, 'operator', reported)).code, 200);
     t.match(await apply(path, 'helm', body), { code: 200, json: { status } });
   });
 
   t.test('applying an empty list does not conflict with the manager that created the object', async (t) => {
-    const path = `${deployments}/empty`;
-    const body = deployment('empty', { args: [], env: [] });
-    t.notMatch((await post(deployments, body)).text, /f:args|f:env/);
+    const path = `${deploymentsPath}/empty`;
+    const body = makeDeployment('empty', { args: [], env: [] });
+    t.notMatch((await post(deploymentsPath, body)).text, /f:args|f:env/);
     const spec = { 'f:containers': { 'k:{"name":"c"}': { 'f:args': {}, 'f:env': { '.': {} } } } };
     t.match(
       (await setEntry(path, 'Update', { 'f:spec': { 'f:template': { 'f:spec': spec } } })).text,
@@ -198,7 +198,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   });
 
   t.test('an ownerReference is owned as a whole, also in entries that list its fields', async (t) => {
-    const path = `${deployments}/owned`;
+    const path = `${deploymentsPath}/owned`;
     const owner = { apiVersion: 'v1', kind: 'Secret', name: 's', uid: 'u' };
     const ownedBy = (...ownerReferences: object[]) => ({
       apiVersion: 'apps/v1',
@@ -207,7 +207,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     });
     const controlledDeployment = ownedBy({ ...owner, controller: true });
     const ownerFields = (item: object) => ({ 'f:ownerReferences': { 'k:{"uid":"u"}': item } });
-    await post(deployments, { ...deployment('owned'), ...controlledDeployment });
+    await post(deploymentsPath, { ...makeDeployment('owned'), ...controlledDeployment });
     await setEntry(path, 'Apply', { 'f:metadata': ownerFields({ '.': {}, 'f:name': {}, 'f:uid': {} }) });
     const applyResponse = await apply(path, 'old', ownedBy(owner));
     t.strictSame(applyResponse.at('metadata.ownerReferences'), [owner]);
@@ -217,9 +217,9 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   });
 
   t.test("annotation changes increment a Deployment's generation, except through /status", async (t) => {
-    await post(deployments, deployment('noted'));
+    await post(deploymentsPath, makeDeployment('noted'));
     const annotate = async (path: string, a: string) =>
-      (await patch(`${deployments}/${path}`, { metadata: { annotations: { a } } })).at('metadata.generation');
+      (await patch(`${deploymentsPath}/${path}`, { metadata: { annotations: { a } } })).at('metadata.generation');
     t.strictSame([await annotate('noted', '1'), await annotate('noted/status', '2')], [2, 2]);
   });
 
@@ -287,7 +287,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     const withConditions = (...types: string[]) => ({
       conditions: types.map((type) => ({ type, status: 'True' })),
     });
-    const [earlier, later] = ['2025-01-01T00:00:00Z', '2025-01-02T00:00:00Z'];
+    const [earlierTime, later] = ['2025-01-01T00:00:00Z', '2025-01-02T00:00:00Z'];
     const completeStatus = { ...withConditions('SuccessCriteriaMet', 'Complete'), completionTime: later };
     const steps: [status: object, answer: RegExp][] = [
       [
@@ -299,11 +299,11 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
       [{ completedIndexes: '7' }, /too large index/],
       [{ completedIndexes: '0-3', failedIndexes: '2' }, /overlap at index: 2/],
       [{ uncountedTerminatedPods: { succeeded: ['a'], failed: ['a'] } }, /Duplicate value/],
-      [{ startTime: earlier, failed: 1, active: 1 }, /^accepted$/],
+      [{ startTime: earlierTime, failed: 1, active: 1 }, /^accepted$/],
       [{ startTime: later, failed: 0 }, /cannot decrease the failed counter.*startTime cannot be removed/],
       [completeStatus, /active>0 is invalid/],
       [{ ...completeStatus, active: 0 }, /^accepted$/],
-      [{ completionTime: earlier }, /immutable/],
+      [{ completionTime: earlierTime }, /immutable/],
       [withConditions(), /cannot disable the terminal Complete/],
     ];
     for (const [status, response] of steps)
@@ -326,7 +326,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     const warningIn = async (name: string, overrides = {}) => {
       const levels = { [`${prefix}/enforce`]: 'restricted', [`${prefix}/enforce-version`]: 'v1.25', ...overrides };
       await post('/api/v1/namespaces', { metadata: { name, labels: levels } });
-      return (await post(`/apis/apps/v1/namespaces/${name}/deployments`, deployment('d'))).headers.warning;
+      return (await post(`/apis/apps/v1/namespaces/${name}/deployments`, makeDeployment('d'))).headers.warning;
     };
     t.match(await warningIn('strict'), /would violate PodSecurity .*restricted:v1.25/);
     t.equal(await warningIn('quiet', { [`${prefix}/warn`]: 'baseline' }), undefined);

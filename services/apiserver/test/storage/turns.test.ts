@@ -5,7 +5,7 @@ import { podKind } from '@kubelab/api';
 import t from 'tap';
 import { listReply } from '../../src/endpoints/list-body.js';
 import { negotiateForm } from '../../src/endpoints/negotiate.js';
-import { gather } from '../../src/request/gather.js';
+import { collectBody } from '../../src/request/gather.js';
 import { bytesOf } from '../../src/storage/keys.js';
 import { Pace } from '../../src/storage/pace.js';
 import { decodeAll } from '../../src/storage/stored-object.js';
@@ -61,7 +61,7 @@ t.test('a long range is decoded in several event loop turns', async (t) => {
 
 t.test('a long list of any format is sent in pieces of limited size', async (t) => {
   const { objects } = await decodeAll(podKind, storedPods, new Pace(createCountingClock()));
-  const forms = [
+  const mediaTypes = [
     'application/yaml',
     'application/vnd.kubernetes.protobuf',
     'application/json;as=Table;g=meta.k8s.io;v=v1',
@@ -77,7 +77,7 @@ t.test('a long list of any format is sent in pieces of limited size', async (t) 
     trace: '00-00000000000000000000000000000001-0000000000000001-01',
     signal: new AbortController().signal,
   } as const;
-  for (const accept of forms) {
+  for (const accept of mediaTypes) {
     const clock = createCountingClock();
     const form = negotiateForm(accept, podKind);
     const metadata = { resourceVersion: '2' };
@@ -93,7 +93,7 @@ t.test('a long list of any format is sent in pieces of limited size', async (t) 
         yield chunk;
       }
     })();
-    const fullBody = await gather(watched);
+    const fullBody = await collectBody(watched);
     t.ok(clock.turns() >= podCount / 10, `${accept}: ${clock.turns()} turns`);
     t.ok(clock.longestMs() <= 10, `${accept}: ${clock.longestMs()} pieces in one turn`);
     t.ok(longest <= 160 * 1024, `${accept}: ${longest} bytes at once`);

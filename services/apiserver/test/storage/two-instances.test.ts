@@ -29,13 +29,13 @@ t.test('two apiservers that share a store', async (t) => {
           body: { metadata: { name, labels: { at: `${index}` } } },
         });
         t.equal(createResponse.code, 201);
-        const [got, listed, selected, paged] = await Promise.all([
+        const [getResponse, listed, selected, paged] = await Promise.all([
           otherServerFor(index).call('GET', `${configMapsPath}/${name}`),
           otherServerFor(index).call('GET', configMapsPath),
           otherServerFor(index).call('GET', configMapsPath, { query: { labelSelector: `at=${index}` } }),
           otherServerFor(index).call('GET', configMapsPath, { query: { limit: '1' } }),
         ]);
-        t.equal(got.code, 200);
+        t.equal(getResponse.code, 200);
         t.ok(items(listed).some((item) => pick(item, 'metadata.name') === name));
         t.equal(items(selected).length, 1);
         t.ok(Number(paged.at('metadata.resourceVersion')) >= Number(createResponse.at('metadata.resourceVersion')));

@@ -30,8 +30,8 @@ async function sendRequest(
 }
 
 /** Sends one request and returns the types of the frames of its response (RFC 9113, 6). */
-async function frameTypes(socket: Socket, path: string, etag: string): Promise<number[]> {
-  const frame = (type: number, flags: number, stream: number, body: Buffer) =>
+async function fetchFrameTypes(socket: Socket, path: string, etag: string): Promise<number[]> {
+  const encodeFrame = (type: number, flags: number, stream: number, body: Buffer) =>
     Buffer.concat([Buffer.from([0, 0, body.length, type, flags, 0, 0, 0, stream]), body]);
   const encodeString = (value: string) => Buffer.concat([Buffer.from([value.length]), Buffer.from(value)]);
   // GET, https, path, host, and If-None-Match, by their numbers in the static table (RFC 7541, appendix A).
@@ -40,7 +40,7 @@ async function frameTypes(socket: Socket, path: string, etag: string): Promise<n
   const chunks: Buffer[] = [];
   socket.on('data', (chunk: Buffer) => chunks.push(chunk));
   socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
-  socket.write(Buffer.concat([frame(4, 0, 0, Buffer.alloc(0)), frame(1, 5, 1, Buffer.concat(headers))]));
+  socket.write(Buffer.concat([encodeFrame(4, 0, 0, Buffer.alloc(0)), encodeFrame(1, 5, 1, Buffer.concat(headers))]));
   await new Promise((resolve) => setTimeout(resolve, 500));
   socket.destroy();
   const received = Buffer.concat(chunks);
@@ -94,7 +94,7 @@ t.test('HTTP/2', async (t) => {
     // Go's clients treat an empty response as failed if a reset (type 3) follows its headers (type 1).
     const tls = { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem, ALPNProtocols: ['h2'] };
     const socket = connectTls({ host: '127.0.0.1', port: Number(new URL(url).port), ...tls });
-    t.strictSame(await frameTypes(socket, '/openapi/v2', String(etag)), [1]);
+    t.strictSame(await fetchFrameTypes(socket, '/openapi/v2', String(etag)), [1]);
     const unknownPathRequest = { ':method': 'POST', ':path': '/nothing' };
     t.equal((await sendRequest(client, unknownPathRequest, 'x'.repeat(500_000))).head[':status'], 404);
     await createConfigMap('large', { text: 'x'.repeat(500_000) });
@@ -180,7 +180,7 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
   });
   http1Watch.end();
   http1Create.flushHeaders();
-  const [[events]] = await Promise.all([
+  const [[http1Events]] = await Promise.all([
     once(http1Watch, 'response'),
     once(watch, 'response'),
     once(http2Create, 'continue'),
@@ -195,7 +195,7 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
     'GOAWAY has no error code, and names stream 3 as the last accepted stream',
   );
   await Promise.all(
-    [watch, events].map(async (stream) => {
+    [watch, http1Events].map(async (stream) => {
       for await (const _ of stream);
     }),
   );

@@ -170,8 +170,8 @@ t.test('HTTPS', async (t) => {
     const options = { nowMs: Date.now(), days: 1, serialNumber: new Uint8Array(16).fill(7) };
     const authority = await createAuthority('other', options);
     const subject = { commonName: 'kubernetes-admin', organizations: ['system:masters'], hosts: [] };
-    const foreign = await issueCertificate(authority, subject, options);
-    t.equal((await sendRequest(server, '/version', { pair: foreign })).code, 401);
+    const foreignCertificate = await issueCertificate(authority, subject, options);
+    t.equal((await sendRequest(server, '/version', { pair: foreignCertificate })).code, 401);
     t.equal((await sendRequest(server, '/version', { headers: { authorization: 'Bearer x' } })).code, 401);
   });
 
@@ -276,7 +276,7 @@ t.test('HTTPS', async (t) => {
     if (pair === undefined) throw new Error('no certificate');
     const { port } = server.apiserver.secureAddress;
     const upgrade = 'connection: upgrade\r\nupgrade: websocket\r\n';
-    for (const extra of ['', upgrade]) {
+    for (const extraHeaders of ['', upgrade]) {
       const socket = connect({
         host: '127.0.0.1',
         port,
@@ -284,9 +284,9 @@ t.test('HTTPS', async (t) => {
         cert: pair.certPem,
         key: pair.keyPem,
       });
-      socket.write(`GET * HTTP/1.1\r\nhost: x\r\n${extra}\r\n`);
+      socket.write(`GET * HTTP/1.1\r\nhost: x\r\n${extraHeaders}\r\n`);
       const [firstChunk] = await once(socket, 'data');
-      t.match(String(firstChunk), /^HTTP\/1.1 400 /, extra);
+      t.match(String(firstChunk), /^HTTP\/1.1 400 /, extraHeaders);
       socket.destroy();
     }
     t.equal((await sendRequest(server, '//', { pair })).code, 404);

@@ -90,21 +90,21 @@ interface HttpsResponse {
 
 async function testWebhookViaKubelet(t: Test, server: TestServer): Promise<void> {
   const { certPem: cert, keyPem: key } = server.identities['apiserver-0'] ?? {};
-  const hook = createSecureServer({ cert, key }, async (incoming, reply) => {
+  const webhookServer = createSecureServer({ cert, key }, async (incoming, reply) => {
     const review = (await json(incoming)) as { request: { uid: string } };
     const response = { uid: review.request.uid, allowed: false, status: { message: 'says the pod' } };
     reply.end(JSON.stringify({ ...review, response }));
   });
-  await once(hook.listen(0, '127.0.0.1'), 'listening');
-  hook.on('connection', (socket) => t.teardown(() => socket.destroy()));
-  t.teardown(() => hook.close());
+  await once(webhookServer.listen(0, '127.0.0.1'), 'listening');
+  webhookServer.on('connection', (socket) => t.teardown(() => socket.destroy()));
+  t.teardown(() => webhookServer.close());
   const create = (path: string, body: object) =>
     server.call('POST', path, { body: { metadata: { name: 'hook' }, ...body } });
   await create('/api/v1/namespaces/default/services', { spec: { ports: [{ port: 443 }] } });
   await create('/apis/discovery.k8s.io/v1/namespaces/default/endpointslices', {
     metadata: { name: 'hook', labels: { 'kubernetes.io/service-name': 'hook' } },
     addressType: 'IPv4',
-    ports: [{ port: (hook.address() as AddressInfo).port }],
+    ports: [{ port: (webhookServer.address() as AddressInfo).port }],
     endpoints: [{ addresses: ['127.64.1.2'], targetRef: { kind: 'Pod', name: 'box' } }],
   });
   const [service, caBundle] = [{ namespace: 'default', name: 'hook' }, btoa(server.caPem)];
@@ -166,7 +166,7 @@ t.test('proxy and log subresources', async (t) => {
       });
       outgoing.end(body);
     });
-  const dial = (path: string, protocols: string[]) =>
+  const openWebSocket = (path: string, protocols: string[]) =>
     new WebSocket(`wss://127.0.0.1:${port}${path}`, protocols, tls);
 
   t.test('a webhook in an unrouted range is called through the kubelet', (t) =>
@@ -201,7 +201,7 @@ t.test('proxy and log subresources', async (t) => {
 
     t.test(`WebSocket to ${prefix}`, async (t) => {
       const token = `base64url.bearer.authorization.k8s.io.${Buffer.from('secret').toString('base64url')}`;
-      const ws = dial(`${prefix}/socket`, ['echo', token]);
+      const ws = openWebSocket(`${prefix}/socket`, ['echo', token]);
       const received: string[] = [];
       ws.on('message', (data) => received.push(String(data)));
       await once(ws, 'open');
@@ -213,7 +213,7 @@ t.test('proxy and log subresources', async (t) => {
       t.strictSame(received, ['echo', 'hello', long], 'the token is not forwarded');
       ws.close(4001);
       t.equal((await once(ws, 'close'))[0], 4001);
-      const rejectedSocket = dial(`${prefix}/moved`, ['echo']);
+      const rejectedSocket = openWebSocket(`${prefix}/moved`, ['echo']);
       const [, response] = await once(rejectedSocket, 'unexpected-response');
       t.equal(response.statusCode, 400, 'the program refuses the upgrade');
       response.destroy();
@@ -270,7 +270,7 @@ t.test('proxy and log subresources', async (t) => {
   t.test('logs arrive unchanged with every WebSocket subprotocol', async (t) => {
     const text = 'first\nzweite Größe\n';
     for (const protocols of [[], ['binary.k8s.io'], ['base64.binary.k8s.io']]) {
-      const ws = dial(`${podsPath}/box/log?follow=true`, protocols);
+      const ws = openWebSocket(`${podsPath}/box/log?follow=true`, protocols);
       const received: Buffer[] = [];
       ws.on('message', (data) => Buffer.isBuffer(data) && received.push(data));
       const [code] = await once(ws, 'close');

@@ -32,12 +32,12 @@ class FakeSpdyClient {
   readonly #reader = new FrameReader();
   /** The bytes that the client sends to the server. */
   readonly up = new Pipe<Uint8Array>();
-  readonly frames: Frame[] = [];
+  readonly receivedFrames: Frame[] = [];
   isClosed = false;
 
   readonly transport: ByteTransport = {
     source: this.up,
-    write: async (data) => void this.frames.push(...this.#reader.push(data)),
+    write: async (data) => void this.receivedFrames.push(...this.#reader.push(data)),
     close: () => {
       this.isClosed = true;
       this.up.end();
@@ -55,21 +55,21 @@ class FakeSpdyClient {
 
   async waitForFrame(matches: (frame: Frame) => boolean): Promise<Frame> {
     for (let attempt = 0; attempt < 200; attempt += 1) {
-      const found = this.frames.find(matches);
+      const found = this.receivedFrames.find(matches);
       if (found !== undefined) return found;
       await world.timers.sleep(10);
     }
-    throw new Error(`not received: ${JSON.stringify(this.frames)}`);
+    throw new Error(`not received: ${JSON.stringify(this.receivedFrames)}`);
   }
 
   received(stream: number): string {
-    const parts = this.frames.flatMap((frame) =>
+    const parts = this.receivedFrames.flatMap((frame) =>
       frame.type === 'data' && frame.stream === stream ? [frame.payload] : [],
     );
     return text(concatBytes(parts));
   }
 
-  ended(stream: number): Promise<Frame> {
+  waitForFin(stream: number): Promise<Frame> {
     return this.waitForFrame((frame) => frame.type === 'data' && frame.stream === stream && frame.fin);
   }
 }
@@ -161,7 +161,7 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
   incoming.put({ head: { channel: channels.stderr }, payload: toBytes('err') });
   incoming.put({ head: { channel: channels.error }, payload: toBytes('{"status":"Success"}') });
   incoming.end();
-  for (const id of [1, 5, 7]) await client.ended(id);
+  for (const id of [1, 5, 7]) await client.waitForFin(id);
   t.equal(client.received(5), 'early out');
   t.equal(client.received(7), 'err');
   t.equal(client.received(1), '{"status":"Success"}');
@@ -179,7 +179,7 @@ t.test('a lost kubelet connection is reported on the error stream', async (t) =>
   await client.openStream(1, { streamtype: 'error' });
   await client.openStream(3, { streamtype: 'stdout' });
   incoming.end(new WireError('unavailable', 'the connection closed'));
-  await client.ended(1);
+  await client.waitForFin(1);
   t.match(client.received(1), /"status":"Failure".*the connection closed/);
   await served;
 });
@@ -204,7 +204,7 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
   const [workingStream, refusedStream] = [wires.get(80), wires.get(81)];
   if (workingStream === undefined || refusedStream === undefined) throw new Error('not dialled');
   refusedStream.incoming.end(new WireError('failedPrecondition', 'connection refused'));
-  await client.ended(7);
+  await client.waitForFin(7);
   t.match(client.received(5), /error forwarding port 81: connection refused/);
   client.sendFrames(dataFrames(3, toBytes('ask')), finFrame(3));
   t.match(await workingStream.sent.next(), { value: { payload: toBytes('ask') } });
@@ -212,7 +212,7 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
   workingStream.incoming.put({ head: { code: 101 }, payload: noBytes });
   workingStream.incoming.put({ head: null, payload: toBytes('answer') });
   workingStream.incoming.end();
-  await client.ended(3);
+  await client.waitForFin(3);
   t.equal(client.received(3), 'answer');
   t.equal(client.received(1), '');
   client.up.end();
@@ -247,7 +247,7 @@ t.test('SpdyClient opens streams and reads each response until the server closes
   const connection = new SpdyConnection(side(toServer, toClient), {
     opened: () => {},
     onData: (stream, payload) => stream.write(toBytes(`${stream.headers.get('streamtype')}: ${text(payload)}`)),
-    ended: (stream) => void stream.end(),
+    onEnd: (stream) => void stream.end(),
     reset: () => {},
   });
   const client = new SpdyClient(side(toClient, toServer));

@@ -3,16 +3,16 @@ import type { Message, StreamMessage, WireError, WireStream } from '@kubelab/wir
 /** A queue: one side adds values, and the other reads them in the same order. */
 export class Pipe<T> implements AsyncIterable<T> {
   readonly #values: T[] = [];
-  #ended: { readonly error?: Error } | undefined;
+  #endState: { readonly error?: Error } | undefined;
   #wake: () => void = () => {};
 
   put(value: T): void {
-    if (this.#ended === undefined) this.#values.push(value);
+    if (this.#endState === undefined) this.#values.push(value);
     this.#wake();
   }
 
   end(error?: Error): void {
-    this.#ended ??= error === undefined ? {} : { error };
+    this.#endState ??= error === undefined ? {} : { error };
     this.#wake();
   }
 
@@ -24,8 +24,8 @@ export class Pipe<T> implements AsyncIterable<T> {
     for (;;) {
       const value = this.#values.shift();
       if (value !== undefined) return { done: false, value };
-      if (this.#ended?.error !== undefined) throw this.#ended.error;
-      if (this.#ended !== undefined) return { done: true, value: undefined };
+      if (this.#endState?.error !== undefined) throw this.#endState.error;
+      if (this.#endState !== undefined) return { done: true, value: undefined };
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });

@@ -108,7 +108,7 @@ const tlsOptionsFor = (server: TestServer, who = 'admin') => {
   return { ca: server.caPem, cert: identity?.certPem ?? '', key: identity?.keyPem ?? '' };
 };
 
-function dial(server: TestServer, path: string, protocols: string[], who = 'admin'): WebSocket {
+function openWebSocket(server: TestServer, path: string, protocols: string[], who = 'admin'): WebSocket {
   const { port } = server.apiserver.secureAddress;
   return new WebSocket(`wss://127.0.0.1:${port}${path}`, protocols, tlsOptionsFor(server, who));
 }
@@ -175,11 +175,11 @@ t.test('a client that disconnects before the upgrade leaves nothing open', async
 t.test('streams', async (t) => {
   const { server, close } = await startServerWithPod();
   t.teardown(close);
-  const exec = `${podsPath}/box/exec?command=cat&command=-u&stdin=true&stdout=true&container=main`;
+  const execPath = `${podsPath}/box/exec?command=cat&command=-u&stdin=true&stdout=true&container=main`;
 
   t.test('exec in every WebSocket protocol', async (t) => {
     for (const protocol of ['v5.channel.k8s.io', 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io']) {
-      const ws = dial(server, exec, ['unknown', protocol]);
+      const ws = openWebSocket(server, execPath, ['unknown', protocol]);
       const received: string[] = [];
       ws.on('message', (data, binary) =>
         received.push(
@@ -219,7 +219,7 @@ t.test('streams', async (t) => {
     const data = Buffer.alloc(5 * 2 ** 20, 'some data');
     for (const protocols of [['v5.channel.k8s.io'], ['channel.k8s.io'], ['base64.channel.k8s.io'], []]) {
       const name = protocols[0] ?? 'none';
-      const ws = dial(server, exec, protocols);
+      const ws = openWebSocket(server, execPath, protocols);
       const received: Buffer[] = [];
       const isBase64 = name.startsWith('base64');
       ws.on('message', (part) => {
@@ -238,7 +238,7 @@ t.test('streams', async (t) => {
       ['false', 'command terminated with non-zero exit code: exit status 1'],
       ['true', ''],
     ] as const) {
-      const ws = dial(server, `${podsPath}/box/exec?command=${command}&stdout=true`, ['channel.k8s.io']);
+      const ws = openWebSocket(server, `${podsPath}/box/exec?command=${command}&stdout=true`, ['channel.k8s.io']);
       let received = '';
       ws.on('message', (part) => {
         received += Buffer.isBuffer(part) ? part.toString('latin1') : '';
@@ -249,7 +249,7 @@ t.test('streams', async (t) => {
   });
 
   t.test('port-forward as client libraries do it: two channels for each port', async (t) => {
-    const ws = dial(server, `${podsPath}/box/portforward?ports=80&ports=9`, ['v4.channel.k8s.io']);
+    const ws = openWebSocket(server, `${podsPath}/box/portforward?ports=80&ports=9`, ['v4.channel.k8s.io']);
     const received: string[][] = [[], [], [], []];
     ws.on('message', (data) => {
       if (Buffer.isBuffer(data)) received[data[0] ?? 0]?.push(data.subarray(1).toString('latin1'));
@@ -264,14 +264,14 @@ t.test('streams', async (t) => {
     t.strictSame(received[3], ['\t\0', 'error forwarding port 9: connection refused']);
     ws.close();
     t.equal(
-      (await readHandshakeError(dial(server, `${podsPath}/box/portforward?ports=x`, ['v4.channel.k8s.io']))).code,
+      (await readHandshakeError(openWebSocket(server, `${podsPath}/box/portforward?ports=x`, ['v4.channel.k8s.io']))).code,
       400,
     );
   });
 
   t.test('a connection that cannot be upgraded gets an ordinary response', async (t) => {
     const v5 = ['v5.channel.k8s.io'];
-    const tryHandshake = async (path: string) => readHandshakeError(dial(server, path, v5));
+    const tryHandshake = async (path: string) => readHandshakeError(openWebSocket(server, path, v5));
     t.equal((await tryHandshake(`${podsPath}/none/exec?command=a&stdout=1`)).code, 404);
     t.match(await tryHandshake(`${podsPath}/nowhere/exec?command=a&stdout=1`), {
       code: 400,
@@ -287,10 +287,10 @@ t.test('streams', async (t) => {
       code: 404,
       text: 'container not found ("main")',
     });
-    t.match(await readHandshakeError(dial(server, exec, ['v9.channel.k8s.io'])), { code: 400, text: /v9\.channel/ });
-    t.match(await sendHttp(server, 'POST', exec, {}), { code: 400, text: /Upgrade request required/ });
+    t.match(await readHandshakeError(openWebSocket(server, execPath, ['v9.channel.k8s.io'])), { code: 400, text: /v9\.channel/ });
+    t.match(await sendHttp(server, 'POST', execPath, {}), { code: 400, text: /Upgrade request required/ });
     const spdy = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': 'v1' };
-    t.match(await sendHttp(server, 'POST', exec, spdy), { code: 403, text: /unable to negotiate protocol/ });
+    t.match(await sendHttp(server, 'POST', execPath, spdy), { code: 403, text: /unable to negotiate protocol/ });
     const h2cUpgrade = { connection: 'Upgrade', upgrade: 'h2c' };
     t.match(await sendHttp(server, 'GET', `${podsPath}/box`, h2cUpgrade), { code: 200, text: /"name":"box"/ });
   });
@@ -299,7 +299,7 @@ t.test('streams', async (t) => {
     const { random, timers } = server.world;
     const { port } = server.apiserver.secureAddress;
     const upgrades = [
-      { path: exec, version: 'v4.channel.k8s.io' },
+      { path: execPath, version: 'v4.channel.k8s.io' },
       { path: `${podsPath}/box/portforward`, version: 'portforward.k8s.io' },
     ];
     let responseCount = 0;
@@ -319,7 +319,7 @@ t.test('streams', async (t) => {
     }
     t.equal(responseCount, 40);
     for (const garbage of ['', '\xff', '4not json', '9x', 'x']) {
-      const ws = dial(server, exec, ['v5.channel.k8s.io']);
+      const ws = openWebSocket(server, execPath, ['v5.channel.k8s.io']);
       await once(ws, 'open');
       ws.send(Buffer.from(garbage, 'latin1'));
       await timers.sleep(5);
@@ -340,7 +340,7 @@ t.test('streams', async (t) => {
     await server.call('POST', `${rbac}/rolebindings`, {
       body: { metadata: { name: 's' }, roleRef, subjects },
     });
-    const execAsReader = () => dial(server, exec, ['v5.channel.k8s.io'], 'reader');
+    const execAsReader = () => openWebSocket(server, execPath, ['v5.channel.k8s.io'], 'reader');
     await eventually('get alone is not enough', async () =>
       /cannot create resource \\"pods\/exec\\"/.test((await readHandshakeError(execAsReader())).text),
     );

@@ -7,7 +7,7 @@ import type { Exercise } from './exercise.js';
 import { parseExercise } from './parse.js';
 
 const exercisesMax = 500;
-export const exerciseName = /^[a-z0-9][a-z0-9-]{0,62}$/;
+export const exerciseNamePattern = /^[a-z0-9][a-z0-9-]{0,62}$/;
 export const exerciseNameRule =
   'an exercise name must consist of at most 63 lowercase letters, digits and hyphens';
 
@@ -31,7 +31,7 @@ export async function listExercises(
     invalid.push(`only the first ${exercisesMax} of ${paths.length} exercises are listed`);
   for (const [name, path] of paths.slice(0, exercisesMax)) {
     try {
-      if (!exerciseName.test(name)) throw new UserFileError({ file: path }, exerciseNameRule);
+      if (!exerciseNamePattern.test(name)) throw new UserFileError({ file: path }, exerciseNameRule);
       exercises.push({ name, ...(await readExerciseFile(disk, path)).scenario.summary });
     } catch (error) {
       if (error instanceof DiskError) invalid.push(`${error.path}: ${error.message}`);

@@ -15,7 +15,7 @@ import { type NodeSettings, restoreNode } from './nodes.js';
 import { processesStoppedBy } from './set-up.js';
 
 /** The timeout for deleting namespaces. The learner's pods may use their grace period of 30 s. */
-const deletionMsMax = 90_000;
+const deletionTimeoutMs = 90_000;
 const pollIntervalMs = 250;
 
 /**
@@ -42,7 +42,7 @@ export async function cleanUp(
 /** Deletes the namespaces that were created for exercises, and waits until they are gone. */
 export async function deleteNamespaces({ world, client }: ScenarioDependencies): Promise<void> {
   const namespaces = withShortDeadline(client).for(namespaceKind);
-  const deadlineMs = world.clock.monotonicMs() + deletionMsMax;
+  const deadlineMs = world.clock.monotonicMs() + deletionTimeoutMs;
   for (;;) {
     const { items } = await withRetry(world, () => namespaces.list({ labelSelector: namespaceLabel }));
     const remaining = items.map(({ metadata }) => metadata).filter(({ name }) => isExerciseNamespace(name));

@@ -57,8 +57,8 @@ export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise
     },
     steps,
     namespaces: [...new Set([exerciseNamespace, ...namespaces])],
-    goals: itemsOf(root, 'check', listMax).map((node) => goalOf(node, parser)),
-    hints: itemsOf(root, 'hints', listMax).map(hintOf),
+    goals: itemsOf(root, 'check', listMax).map((node) => parseGoal(node, parser)),
+    hints: itemsOf(root, 'hints', listMax).map(parseHint),
     solution: requiredText(root, 'solution').split('\n'),
     repairs: { right: repairsOf(root, 'right'), wrong: repairsOf(root, 'wrong') },
     explanation: unwrapParagraphs(requiredText(root, 'explanation')),
@@ -123,19 +123,19 @@ function namespaceOf({ apiVersion, kind, metadata }: KubeObject, step: Step): st
   );
 }
 
-function goalOf(node: YamlNode, parser: StepParser): Goal {
-  const expected = fieldOf(node, 'expect');
-  if (node.is !== 'map' || expected === undefined)
+function parseGoal(node: YamlNode, parser: StepParser): Goal {
+  const expectNode = fieldOf(node, 'expect');
+  if (node.is !== 'map' || expectNode === undefined)
     throw errorAt(
       node,
       'each check must be a map like { goal: The shop responds., expect: service web answers }',
     );
   rejectUnknownFields(node, ['goal', 'expect', 'otherwise'], 'an item of check');
-  const { expectation } = parser.expectation('expect', plainValue(expected), expected);
-  rejectVerdictCondition(expectation.condition, expected);
+  const { expectation } = parser.parseExpectation('expect', plainValue(expectNode), expectNode);
+  rejectVerdictCondition(expectation.condition, expectNode);
   if (expectation.withinMs + expectation.forMs > goalMsMax)
     throw errorAt(
-      expected,
+      expectNode,
       `in a check, 'within' and 'for' must add up to at most ${formatDuration(goalMsMax)}`,
     );
   return { text: requiredText(node, 'goal'), expectation, otherwise: textOf(node, 'otherwise') };
@@ -157,7 +157,7 @@ function repairsOf(root: YamlMap, field: string): string[][] {
   });
 }
 
-function hintOf(node: YamlNode): string {
+function parseHint(node: YamlNode): string {
   const value = plainValue(node);
   if (typeof value === 'string') return unwrapParagraphs(value.trim());
   throw errorAt(node, "a hint must be a string; put it in quotes if it contains ': '");

@@ -29,7 +29,7 @@ export interface Progress {
   readonly attempt?: Attempt;
 }
 
-const format = 1;
+const formatVersion = 1;
 
 /**
  * Stores the learner's progress in a file instead of etcd, because an exercise may stop etcd or restore it
@@ -47,7 +47,7 @@ export class ProgressFile {
   async read(): Promise<Progress> {
     if (!(await this.#disk.exists(this.#path))) return { solved: [] };
     try {
-      const progress = decodeDocument(this.#path, await this.#disk.readFile(this.#path), format);
+      const progress = decodeDocument(this.#path, await this.#disk.readFile(this.#path), formatVersion);
       if (isProgress(progress)) return progress;
       throw new DamagedDocumentError('no list of exercises');
     } catch (error) {
@@ -57,7 +57,7 @@ export class ProgressFile {
   }
 
   write(progress: Progress): Promise<void> {
-    return this.#disk.writeFileAtomic(this.#path, encodeDocument(format, progress, 2));
+    return this.#disk.writeFileAtomic(this.#path, encodeDocument(formatVersion, progress, 2));
   }
 }
 

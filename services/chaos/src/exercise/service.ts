@@ -12,8 +12,8 @@ import { waitForAbort, type Disk, type Identity } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import { CallerTasks } from '../scenario/caller-tasks.js';
 import { userOf } from '../scenario/permissions.js';
-import { filesOfRequest, rethrowAsInvalidArgument } from '../scenario/request.js';
-import { exerciseName, exerciseNameRule, findExercise, listExercises } from './catalogue.js';
+import { parseRequestFiles, rethrowAsInvalidArgument } from '../scenario/request.js';
+import { exerciseNamePattern, exerciseNameRule, findExercise, listExercises } from './catalogue.js';
 import type { ExerciseDependencies } from './exercise.js';
 import { ExerciseSession } from './session.js';
 
@@ -21,9 +21,9 @@ import { ExerciseSession } from './session.js';
  * The RPC service behind `kubelab exercise`: lists, starts, checks and ends troubleshooting exercises
  * (`exerciseMethods` in packages/chaos). Only members of the group kubelab:operators may call it.
  */
-export function exerciseService(dependencies: ExerciseDependencies): WireService {
+export function createExerciseService(dependencies: ExerciseDependencies): WireService {
   const { disk } = dependencies.world;
-  const folders = [
+  const exerciseFolders = [
     join(dependencies.labsDirectory, '../exercises'),
     join(dependencies.dataDirectory, 'exercises'),
   ];
@@ -31,7 +31,7 @@ export function exerciseService(dependencies: ExerciseDependencies): WireService
   const tasks = new CallerTasks<CallerTask>(dependencies.world);
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   const startExercise = async (stream: WireStream, head: unknown, user: Identity) => {
-    const exercise = await session.start(await sourceOf(head, disk, folders), {
+    const exercise = await session.start(await sourceOf(head, disk, exerciseFolders), {
       user,
       signal: stream.signal,
       onStep: (step, steps) => send(stream, { is: 'step', step, steps }),
@@ -43,9 +43,9 @@ export function exerciseService(dependencies: ExerciseDependencies): WireService
     authorize: requireOperator,
     unary: {
       [exerciseMethods.list]: async () =>
-        toResponse({ ...(await listExercises(disk, folders)), ...(await session.progress()) }),
+        toResponse({ ...(await listExercises(disk, exerciseFolders)), ...(await session.progress()) }),
       [exerciseMethods.check]: async () => toResponse(await session.check()),
-      [exerciseMethods.hint]: async () => toResponse(await session.hint()),
+      [exerciseMethods.hint]: async () => toResponse(await session.revealHint()),
       [exerciseMethods.solve]: async () => toResponse(await session.solve()),
       [exerciseMethods.proceed]: ({ head }) => {
         tasks.finish(head);
@@ -81,13 +81,13 @@ function send(stream: WireStream, head: SetUpEvent | ExerciseProgress): void {
 async function sourceOf(
   head: unknown,
   disk: Disk,
-  folders: readonly string[],
+  exerciseFolders: readonly string[],
 ): Promise<Required<ExerciseSource>> {
   const { name, text, files } = isRecord(head) ? head : {};
-  if (typeof name !== 'string' || !exerciseName.test(name))
+  if (typeof name !== 'string' || !exerciseNamePattern.test(name))
     throw new WireError('invalidArgument', exerciseNameRule);
-  if (typeof text === 'string') return { name, text, files: filesOfRequest(text, files) };
-  const installedExercise = await findExercise(disk, folders, name);
+  if (typeof text === 'string') return { name, text, files: parseRequestFiles(text, files) };
+  const installedExercise = await findExercise(disk, exerciseFolders, name);
   if (installedExercise !== undefined) return installedExercise;
   throw new WireError(
     'notFound',

@@ -45,7 +45,7 @@ export class ExerciseSession {
 
   /** Rejects with WireError, or with ScenarioError if the text is not a valid exercise. */
   async start(source: Required<ExerciseSource>, starter: ExerciseCaller): Promise<OpenExercise> {
-    const exercise = exerciseOf(source);
+    const exercise = parseSource(source);
     const missingNames = missingComponents(exercise, this.#dependencies.calls.componentNames).join(' and ');
     if (missingNames !== '')
       throw new WireError(
@@ -82,14 +82,14 @@ export class ExerciseSession {
 
   check(): Promise<OpenExercise> {
     return this.#updateAttempt(async ({ source, isSolutionShown }, cluster) => {
-      const check = await checkGoals(cluster, exerciseOf(source).goals);
+      const check = await checkGoals(cluster, parseSource(source).goals);
       return { check, isSolutionShown: isSolutionShown || check.passed };
     });
   }
 
-  hint(): Promise<OpenExercise> {
+  revealHint(): Promise<OpenExercise> {
     return this.#updateAttempt(async ({ source, hintsShown }) => ({
-      hintsShown: Math.min(hintsShown + 1, exerciseOf(source).hints.length),
+      hintsShown: Math.min(hintsShown + 1, parseSource(source).hints.length),
     }));
   }
 
@@ -106,7 +106,7 @@ export class ExerciseSession {
     if (attempt === undefined) return;
     await this.#save({ solved, attempt: { ...attempt, isOpen: false } });
     try {
-      await cleanUp(this.#dependencies, cluster, exerciseOf(attempt.source), attempt.nodes);
+      await cleanUp(this.#dependencies, cluster, parseSource(attempt.source), attempt.nodes);
     } catch (error) {
       throw new WireError(
         'failedPrecondition',
@@ -156,7 +156,7 @@ function stepErrorText(error: unknown): string {
   return error.message;
 }
 
-function exerciseOf({ text, files }: Required<ExerciseSource>): Exercise {
+function parseSource({ text, files }: Required<ExerciseSource>): Exercise {
   return parseExercise(text, files);
 }
 
@@ -176,7 +176,7 @@ function publicPartOf({ solved, attempt }: Progress): ExerciseProgress {
  * Returns the exercise as the learner sees it, with only the hints and the solution that have been revealed.
  */
 function viewOf({ source, hintsShown, isSolutionShown, check }: Attempt): OpenExercise {
-  const { summary, hints, solution, explanation } = exerciseOf(source);
+  const { summary, hints, solution, explanation } = parseSource(source);
   return {
     name: source.name,
     ...summary,

@@ -78,7 +78,7 @@ export async function setUp(
       case 'stop':
         return Promise.all(
           processesStoppedBy(step, dependencies.calls.componentNames).map((request) =>
-            dependencies.processes.down({ ...request, killed: false }),
+            dependencies.processes.stop({ ...request, killed: false }),
           ),
         );
       case 'patchNodes': {
@@ -93,7 +93,7 @@ export async function setUp(
   for (const name of exercise.namespaces) {
     const metadata = { name, labels: { [namespaceLabel]: 'true' } };
     await client.for<KubeObject>(namespaceKind).create({ apiVersion: 'v1', kind: 'Namespace', metadata });
-    await runner.expect(defaultAccountExists(name), caller.signal);
+    await runner.expect(defaultAccountExpectation(name), caller.signal);
   }
   for (const [index, step] of exercise.steps.entries()) {
     if (caller.signal.aborted) throw new StepFailure('interrupted');
@@ -109,7 +109,7 @@ export async function setUp(
 /**
  * The expectation that the default ServiceAccount exists. Without that account, a namespace accepts no pods.
  */
-function defaultAccountExists(namespace: string): Expectation {
+function defaultAccountExpectation(namespace: string): Expectation {
   const name = { kind: { group: '', version: 'v1', kind: 'ServiceAccount' }, namespace, name: 'default' };
   const test = { is: 'equals', value: 'default' } as const;
   return { condition: { is: 'object', name, path: '.metadata.name', test }, withinMs: 30_000, forMs: 0 };

@@ -27,7 +27,7 @@ export interface ReportSpan {
   readonly fromMs: number;
   readonly toMs: number;
   /** The end of the fault. */
-  readonly healedMs: number;
+  readonly healedAtMs: number;
   /**
    * The live verdict (the continuous correctness check) has verified etcd's responses up to this time.
    * Undefined if the verdict was off, in which case only etcd leadership was observed.
@@ -41,7 +41,7 @@ export interface ReportSpan {
  * Computes the effects of a fault on the cluster's clients. Leader changes are taken from the fault's
  * incident report. Pure.
  */
-export function failoverReport(
+export function buildFailoverReport(
   record: Pick<FaultRecord, 'id' | 'text'> & Partial<Pick<FaultRecord, 'fault' | 'hits'>>,
   measured: Measurements,
   span: ReportSpan,
@@ -51,20 +51,20 @@ export function failoverReport(
   const { fromMs, toMs, judgedToMs } = span;
   const steps = incident?.steps ?? [];
   const injectedMs = steps.find(({ subject }) => subject === `fault/${record.id}`)?.timeMs ?? Number.NaN;
-  const during = steps.filter(({ timeMs }) => timeMs >= injectedMs && timeMs <= injectedMs + toMs - fromMs);
+  const stepsInSpan = steps.filter(({ timeMs }) => timeMs >= injectedMs && timeMs <= injectedMs + toMs - fromMs);
   const isCutOff = record.fault?.kind === 'partition' || record.fault?.kind === 'pause';
-  const exactMs =
+  const exactLeaderlessMs =
     incident &&
-    electionMs({ ...incident, steps: during }, raft.leaderAt(fromMs), isCutOff ? injectedMs : undefined);
+    measureElectionMs({ ...incident, steps: stepsInSpan }, raft.leaderAt(fromMs), isCutOff ? injectedMs : undefined);
   const leaderlessMs =
-    (raft.leader === undefined ? undefined : exactMs) ?? raft.leaderlessMs(fromMs, toMs) ?? null;
+    (raft.leader === undefined ? undefined : exactLeaderlessMs) ?? raft.leaderlessMs(fromMs, toMs) ?? null;
   const { text: clientLines, ...metrics } = judgedToMs === undefined ? unmeasured : clientMetrics(measured, span);
   const leaderless = leaderlessMs === null ? 'an unknown time' : humanDuration(leaderlessMs);
   const text = [
     `${record.text}: observed for ${humanDuration(toMs - fromMs)}`,
     ...(record.hits === undefined ? [] : [`the fault had ${describeHits(record)}`]),
     `without a leader for ${leaderless}${leaderText(raft.leaderAt(fromMs), raft.leaders(fromMs, toMs))}`,
-    ...during
+    ...stepsInSpan
       .filter(isSuccession)
       .slice(0, successionsMax)
       .map((step) => successionText(step, injectedMs)),
@@ -80,7 +80,7 @@ export function failoverReport(
  * undefined unless there was exactly one election and the time of the loss is known. With lossy links, for
  * example, that time is unknown, and the caller falls back to the polled leader samples.
  */
-function electionMs(
+function measureElectionMs(
   incident: Incident,
   leader: string | undefined,
   cutOffAtMs: number | undefined,
@@ -125,11 +125,11 @@ type Metrics<Name extends keyof FailoverReport> = Pick<FailoverReport, Name | 't
 /** Reports lost writes only if the verdict has judged them; until then they are unknown, not 0. */
 function storeMetrics(
   { operations }: Measurements,
-  { fromMs, toMs, healedMs, judgedToMs = fromMs }: ReportSpan,
+  { fromMs, toMs, healedAtMs, judgedToMs = fromMs }: ReportSpan,
 ): Metrics<'lostWrites' | 'ambiguousWrites' | 'longestSilenceMs'> {
   const longestSilenceMs = Math.round(operations.longestSilenceMs(fromMs, toMs));
   const silence = `longest time without a response from etcd: ${humanDuration(longestSilenceMs)}`;
-  if (judgedToMs < healedMs) {
+  if (judgedToMs < healedAtMs) {
     const text = [silence, 'the writes could not be checked up to the end of the fault'];
     return { lostWrites: null, ambiguousWrites: null, longestSilenceMs, text };
   }

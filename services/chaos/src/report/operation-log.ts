@@ -58,8 +58,8 @@ export class OperationLog {
       .map(({ returnedAtMs }) => returnedAtMs)
       .filter((atMs) => atMs > fromMs && atMs < toMs)
       .sort((a, b) => a - b);
-    const edges = [fromMs, ...within, toMs];
-    return edges.reduce((most, atMs, index) => Math.max(most, atMs - (edges[index - 1] ?? atMs)), 0);
+    const boundaries = [fromMs, ...within, toMs];
+    return boundaries.reduce((most, atMs, index) => Math.max(most, atMs - (boundaries[index - 1] ?? atMs)), 0);
   }
 
   /** Counts the writes in the period that got no response, and so may or may not have been applied. */

@@ -47,15 +47,15 @@ export class ReadinessLog {
     const initialCounts = new Map<string, number>();
     for (const { owner, atMs, readyCount } of this.#changes) if (atMs <= fromMs) initialCounts.set(owner, readyCount);
     return [...initialCounts].flatMap(([owner, readyBefore]) => {
-      const goal = Math.min(readyBefore, desiredReplicas.get(owner) ?? 0);
+      const targetCount = Math.min(readyBefore, desiredReplicas.get(owner) ?? 0);
       const later = this.#changes.filter(
         (change) => change.owner === owner && change.atMs > fromMs && change.atMs <= toMs,
       );
       const least = Math.min(readyBefore, ...later.map(({ readyCount }) => readyCount));
-      if (goal === 0 || least >= goal) return [];
-      const lastShort = later.findLastIndex(({ readyCount }) => readyCount < goal);
+      if (targetCount === 0 || least >= targetCount) return [];
+      const lastShort = later.findLastIndex(({ readyCount }) => readyCount < targetCount);
       const wholeAtMs = later[lastShort + 1]?.atMs ?? Number.POSITIVE_INFINITY;
-      return [{ owner, readyBefore: goal, least, wholeAtMs }];
+      return [{ owner, readyBefore: targetCount, least, wholeAtMs }];
     });
   }
 }

@@ -115,17 +115,17 @@ export async function checkAccount(
   };
 }
 
-function permissionsBeyond(granted: Permission): Permission[] {
+function permissionsBeyond(grantedPermission: Permission): Permission[] {
   const otherResources = Object.entries(sampledResources).flatMap(([group, resources]) =>
-    resources.map((resource) => ({ ...granted, group, resource })),
+    resources.map((resource) => ({ ...grantedPermission, group, resource })),
   );
-  const permissions = [granted, ...otherResources].flatMap((permission) =>
+  const permissions = [grantedPermission, ...otherResources].flatMap((permission) =>
     [...readVerbs, 'create', 'update', 'patch', 'delete'].map((verb) => ({ ...permission, verb })),
   );
   const isGranted = ({ resource, verb }: Permission) =>
-    resource === granted.resource && [granted.verb, ...readVerbs].includes(verb);
+    resource === grantedPermission.resource && [grantedPermission.verb, ...readVerbs].includes(verb);
   return [
-    { ...granted, namespace: undefined },
+    { ...grantedPermission, namespace: undefined },
     ...permissions.filter((permission) => !isGranted(permission)),
   ];
 }

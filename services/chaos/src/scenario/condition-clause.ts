@@ -85,13 +85,13 @@ export function describeCondition(condition: Condition): string {
       return `${metricNames[metric]} is ${comparisonWords[comparison]}${describeMetric(metric, value)}`;
     }
     case 'object':
-      return fieldClause(condition);
+      return describeFieldCondition(condition);
     default:
       return condition satisfies never;
   }
 }
 
-function fieldClause({ name, path, test }: Condition & { is: 'object' }): string {
+function describeFieldCondition({ name, path, test }: Condition & { is: 'object' }): string {
   // Every existing object has such a field, so its absence means that the object does not exist.
   const isAlwaysSet =
     path === '.metadata.name' || (name.kind.kind === 'Namespace' && path === '.status.phase');

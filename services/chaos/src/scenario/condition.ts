@@ -55,7 +55,7 @@ export function isPattern(text: string): boolean {
 /** `defaultNamespace` is the namespace for a condition that names none. */
 type ConditionParser = (match: readonly string[], defaultNamespace: string) => Condition | undefined;
 
-const forms: readonly (readonly [RegExp, ConditionParser])[] = [
+const parsers: readonly (readonly [RegExp, ConditionParser])[] = [
   [/^ready$/, () => ({ is: 'ready' })],
   [/^leader (changes|stays|is absent)$/, ([, keyword]) => leaderCondition(keyword)],
   [
@@ -224,13 +224,13 @@ export interface ParsedCondition {
  * Returns undefined if no form matches.
  */
 export function parseCondition(text: string, defaultNamespace = 'default'): ParsedCondition | undefined {
-  const [, conditionText = '', within, during] =
+  const [, conditionText = '', within, forText] =
     /^(.*?)(?:\s+within\s+(\S+))?(?:\s+for\s+(\S+))?$/.exec(text.trim().replaceAll(/\s+/g, ' ')) ?? [];
   const withinMs = within === undefined ? undefined : parseDuration(within);
-  const forMs = during === undefined ? undefined : parseDuration(during);
-  if ((within !== undefined && withinMs === undefined) || (during !== undefined && forMs === undefined))
+  const forMs = forText === undefined ? undefined : parseDuration(forText);
+  if ((within !== undefined && withinMs === undefined) || (forText !== undefined && forMs === undefined))
     return undefined;
-  for (const [form, parse] of forms) {
+  for (const [form, parse] of parsers) {
     const match = form.exec(conditionText);
     const condition = match === null ? undefined : parse(match, defaultNamespace);
     if (condition !== undefined) return { condition, withinMs, forMs };

@@ -35,7 +35,7 @@ export interface ScenarioDependencies {
    */
   readonly writeThrough: (member: string) => Promise<string | undefined>;
   /** Sends one GET. Resolves with the error, or with undefined on success. */
-  readonly get: (target: { host: string; port: number; path: string }) => Promise<string | undefined>;
+  readonly httpGet: (target: { host: string; port: number; path: string }) => Promise<string | undefined>;
   /** Resolves with the reason why a component does not respond, or with undefined if it does. */
   readonly silence: (name: string) => Promise<string | undefined>;
   /** Returns the components that are not ready. */

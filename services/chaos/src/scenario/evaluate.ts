@@ -121,10 +121,10 @@ function checkHits(
 }
 
 async function checkReady({ notReady, client }: EvaluationContext): Promise<ConditionResult> {
-  const down = await notReady();
+  const unreadyComponentNames = await notReady();
   const { items } = await client.for<Node>(nodeKind).list();
   const unreadyNames = [
-    ...down,
+    ...unreadyComponentNames,
     ...items.filter((candidate) => !isNodeReady(candidate)).map(({ metadata }) => metadata.name),
   ];
   return { holds: unreadyNames.length === 0, saw: unreadyNames.length === 0 ? 'all ready' : `not ready: ${unreadyNames.join(', ')}` };

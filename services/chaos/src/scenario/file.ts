@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { type Disk, readUserFile, withFileName } from '@kubelab/world';
-import { filesOf, type ParseOptions, parseScenario, type ScenarioFiles } from './parse.js';
+import { listReferencedFiles, type ParseOptions, parseScenario, type ScenarioFiles } from './parse.js';
 import type { Scenario } from './scenario.js';
 
 export interface ScenarioFile<T = Scenario> {
@@ -32,7 +32,7 @@ export async function readWithManifests<T>(
   const text = preloadedText ?? (await readUserFile(disk, path));
   try {
     const files: Record<string, string> = {};
-    for (const name of filesOf(text)) {
+    for (const name of listReferencedFiles(text)) {
       const manifestPath = join(dirname(path), name);
       // The parser reports a missing file, with the line of its step.
       if (await disk.exists(manifestPath)) files[name] = await readUserFile(disk, manifestPath);

@@ -25,7 +25,7 @@ export type UndoEntry =
   | { readonly is: 'loan'; readonly namespace: string | undefined }
   | { readonly is: 'symptom'; readonly subject: Subject };
 
-const format = 1;
+const formatVersion = 1;
 
 /** The key ignores the uid: an object is recorded before it is created, and gets its uid afterwards. */
 const keyOf = (entry: UndoEntry) => JSON.stringify({ ...entry, uid: undefined });
@@ -55,7 +55,7 @@ export class UndoLog {
     if (this.#file === undefined) return;
     const { disk, path } = this.#file;
     if (!(await disk.exists(path))) return;
-    const content = decodeDocument(path, await disk.readFile(path), format);
+    const content = decodeDocument(path, await disk.readFile(path), formatVersion);
     if (!isRecord(content) || !Array.isArray(content.leftovers))
       throw new DamagedDocumentError('no list of leftovers');
     this.#entries = new Map(content.leftovers.map((entry: UndoEntry) => [keyOf(entry), entry]));
@@ -71,6 +71,6 @@ export class UndoLog {
   }
 
   async #save(): Promise<void> {
-    await this.#file?.disk.writeFileAtomic(this.#file.path, encodeDocument(format, { leftovers: this.entries }));
+    await this.#file?.disk.writeFileAtomic(this.#file.path, encodeDocument(formatVersion, { leftovers: this.entries }));
   }
 }

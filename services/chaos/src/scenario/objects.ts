@@ -96,13 +96,13 @@ export class ObjectWriter {
 
   async #requestGrantFor(target: ObjectName, requestGrant: RequestGrant): Promise<void> {
     const { namespace } = target;
-    const earlier = this.#undoLog.entries.flatMap((entry) =>
+    const earlierTargets = this.#undoLog.entries.flatMap((entry) =>
       entry.is === 'lentObject' && entry.target.namespace === namespace ? [entry.target] : [],
     );
-    const objects = [...earlier, target].map((granted) => ({
-      group: granted.kind.group,
-      resource: kindInfoOf(granted).resource,
-      name: granted.name,
+    const objects = [...earlierTargets, target].map((grantedTarget) => ({
+      group: grantedTarget.kind.group,
+      resource: kindInfoOf(grantedTarget).resource,
+      name: grantedTarget.name,
     }));
     await this.#undoLog.add({ is: 'loan', namespace });
     await requestGrant({ namespace, objects });

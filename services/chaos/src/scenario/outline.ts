@@ -43,7 +43,7 @@ function predicateOf(step: Step): string {
     case 'store':
       return storeActions[step.request.action];
     case 'fault':
-      return faultPredicate(step.fault);
+      return faultPhrase(step.fault);
     case 'heal':
       return step.as === undefined ? 'heals all its faults' : 'heals the fault';
     case 'outOfService':
@@ -61,7 +61,7 @@ function predicateOf(step: Step): string {
   }
 }
 
-function faultPredicate(fault: Fault): string {
+function faultPhrase(fault: Fault): string {
   switch (fault.kind) {
     case 'kill':
     case 'stop':

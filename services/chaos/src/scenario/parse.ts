@@ -26,7 +26,7 @@ import {
   ScenarioError,
   type Step,
 } from './scenario.js';
-import { faultOf, objectOf, plainValue } from './values.js';
+import { parseFaultNode, objectOf, plainValue } from './values.js';
 
 export const stepsMax = 500;
 /** 24 days: the timers of Node.js are limited to 2^31 ms, and fire immediately for longer times. */
@@ -57,7 +57,7 @@ export const stepKinds = [
   'certificate',
 ] as const;
 type StepKind = (typeof stepKinds)[number];
-const furtherFields: Readonly<Partial<Record<StepKind, readonly string[]>>> = {
+const extraFields: Readonly<Partial<Record<StepKind, readonly string[]>>> = {
   fault: ['as'],
   delete: ['namespace'],
   certificate: ['namespace'],
@@ -128,7 +128,7 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
  * Returns the files that a scenario refers to, in order. They must be sent together with the scenario. Throws
  * ScenarioError if the text is not a YAML map.
  */
-export function filesOf(text: string): string[] {
+export function listReferencedFiles(text: string): string[] {
   const steps = fieldOf(parseRootMap(text), 'steps');
   return (steps?.is === 'list' ? steps.items : []).flatMap((step) => {
     const applyNode = fieldOf(step, 'apply');
@@ -141,7 +141,7 @@ function isFileName(value: unknown): value is `${string}.${string}` {
 }
 
 export function parseRootMap(text: string): YamlMap {
-  const [root, secondDocument] = documentsOf(text);
+  const [root, secondDocument] = parseDocuments(text);
   if (secondDocument !== undefined)
     throw new ScenarioError(secondDocument.line, 'a scenario must be one YAML document, but a second begins here');
   if (root?.is !== 'map')
@@ -155,7 +155,7 @@ export function parseRootMap(text: string): YamlMap {
   return root;
 }
 
-function documentsOf(text: string): YamlNode[] {
+function parseDocuments(text: string): YamlNode[] {
   try {
     return yamlNodes(text);
   } catch (error) {
@@ -187,7 +187,7 @@ export class StepParser {
     if (actionKinds.length > 1) throw errorAt(node, `a step must have only one action, not ${actionKinds.join(' and ')}`);
     rejectUnknownFields(
       node,
-      [kind, ...(furtherFields[kind] ?? []), 'lesson', ...incidentRoles],
+      [kind, ...(extraFields[kind] ?? []), 'lesson', ...incidentRoles],
       `a step '${kind}'`,
     );
     const valueNode = fieldOf(node, kind) ?? node;
@@ -222,7 +222,7 @@ export class StepParser {
       case 'certificate':
         return this.#parseCertificate(String(value), node);
       case 'fault':
-        return this.#fault(node, valueNode);
+        return this.#parseFault(node, valueNode);
       case 'heal': {
         const faultName = value === 'all' || value === null ? undefined : String(value);
         if (faultName !== undefined && !this.#faultNames.has(faultName))
@@ -248,7 +248,7 @@ export class StepParser {
       }
       case 'wait':
       case 'expect': {
-        const { expectation, text } = this.expectation(kind, value, valueNode);
+        const { expectation, text } = this.parseExpectation(kind, value, valueNode);
         this.#limitTimes(valueNode, expectation.withinMs, expectation.forMs);
         return { do: 'expect' as const, expectation, text: `${kind} ${text}` };
       }
@@ -302,11 +302,11 @@ export class StepParser {
     };
   }
 
-  #fault(node: YamlMap, valueNode: YamlNode) {
+  #parseFault(node: YamlMap, valueNode: YamlNode) {
     const faultName = textOf(node, 'as');
     if (faultName !== undefined) this.#faultNames.add(faultName);
     try {
-      const fault = faultOf(valueNode);
+      const fault = parseFaultNode(valueNode);
       return { do: 'fault' as const, fault, as: faultName, text: describeFault(fault) };
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
@@ -315,7 +315,7 @@ export class StepParser {
     }
   }
 
-  expectation(
+  parseExpectation(
     kind: 'wait' | 'expect',
     value: unknown,
     valueNode: YamlNode,
@@ -331,11 +331,11 @@ export class StepParser {
       return { expectation: { condition, withinMs, forMs }, text: value };
     }
     if (valueNode.is !== 'map' || !isObject(value)) throw errorAt(valueNode, `${kind} needs a condition`);
-    return this.#fieldExpectation(kind, value, valueNode, withinDefault);
+    return this.#parseFieldExpectation(kind, value, valueNode, withinDefault);
   }
 
   /** Parses `{ object: deployment/web, path: ..., equals: 3, within: 5s }`. */
-  #fieldExpectation(
+  #parseFieldExpectation(
     kind: string,
     value: Readonly<Record<string, unknown>>,
     valueNode: YamlMap,
@@ -355,7 +355,7 @@ export class StepParser {
     const [testName] = presentTests;
     if (testName === undefined || presentTests.length > 1)
       throw errorAt(valueNode, `the condition needs exactly one of ${tests.join(', ')}`);
-    const test = this.#fieldTest(testName, value[testName], valueNode);
+    const test = this.#parseFieldTest(testName, value[testName], valueNode);
     const condition = { is: 'object' as const, name, path, test };
     const withinMs = this.#parseDuration(value.within, withinDefault, valueNode);
     const forMs = this.#parseDuration(value.for, 0, valueNode);
@@ -364,7 +364,7 @@ export class StepParser {
     return { expectation: { condition, withinMs, forMs }, text };
   }
 
-  #fieldTest(
+  #parseFieldTest(
     is: 'equals' | 'matches' | 'atLeast' | 'atMost' | 'absent',
     value: unknown,
     valueNode: YamlNode,

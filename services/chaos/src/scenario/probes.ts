@@ -11,11 +11,11 @@ import type { Condition, ConditionResult } from './scenario.js';
 
 const ingressKind = knownKind('networking.k8s.io', 'v1', 'Ingress');
 
-type Dependencies = Pick<ScenarioDependencies, 'client' | 'get' | 'calls'>;
+type ProbeDependencies = Pick<ScenarioDependencies, 'client' | 'httpGet' | 'calls'>;
 
 export async function checkService(
   { namespace, name, answers }: Condition & { is: 'service' },
-  dependencies: Dependencies,
+  dependencies: ProbeDependencies,
 ): Promise<ConditionResult> {
   const failure = await probeService(dependencies, { namespace, name });
   return { holds: (failure === undefined) === answers, saw: failure ?? `${name} responds through each node` };
@@ -24,7 +24,7 @@ export async function checkService(
 /** Evaluates the Ingress rules itself, because a cluster in a browser tab has no Ingress controller. */
 export async function checkIngress(
   { namespace, name, host }: Condition & { is: 'ingress' },
-  dependencies: Dependencies,
+  dependencies: ProbeDependencies,
 ): Promise<ConditionResult> {
   const { spec } = await dependencies.client.for<Ingress>(ingressKind).get(namespace, name);
   const rules = [host, host.replace(/^[^.]+/, '*'), undefined].flatMap((ruleHost) =>
@@ -45,11 +45,11 @@ export async function checkIngress(
 
 /** Sends a GET through each Ready node in parallel, by default to the first port. Returns the first error. */
 async function probeService(
-  dependencies: Dependencies,
+  dependencies: ProbeDependencies,
   service: { readonly namespace: string; readonly name: string },
   portNameOrNumber?: string | number,
 ): Promise<string | undefined> {
-  const { client, get, calls } = dependencies;
+  const { client, httpGet, calls } = dependencies;
   const { spec } = await client.for<Service>(serviceKind).get(service.namespace, service.name);
   const { port, nodePort } =
     spec?.ports?.find((entry) => [undefined, entry.name, entry.port].includes(portNameOrNumber)) ?? {};
@@ -57,7 +57,7 @@ async function probeService(
   const { items } = await client.for<Node>(nodeKind).list();
   const requests = items.filter(isNodeReady).flatMap(({ metadata: { name }, status }) => {
     const host = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
-    if (nodePort !== undefined) return host === undefined ? [] : [get({ host, port: nodePort, path: '/' })];
+    if (nodePort !== undefined) return host === undefined ? [] : [httpGet({ host, port: nodePort, path: '/' })];
     // In docker compose, only nodes reach a cluster IP.
     if (!calls.componentNames.includes(name)) return [];
     return [
@@ -73,7 +73,7 @@ async function probeService(
 /** Checks on how many nodes a pod of this name is actually running, according to the kubelets. */
 export async function checkPodCopies(
   { namespace, name, count }: Condition & { is: 'copies' },
-  dependencies: Dependencies,
+  dependencies: ProbeDependencies,
 ): Promise<ConditionResult> {
   const nodes = dependencies.calls.componentNames.filter((instance) => kindOf(instance) === 'kubelet');
   const responses = await Promise.all(
@@ -88,7 +88,7 @@ export async function checkPodCopies(
 }
 
 async function callKubelet(
-  { calls }: Dependencies,
+  { calls }: ProbeDependencies,
   node: string,
   method: string,
   head: object,

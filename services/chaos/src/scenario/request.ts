@@ -9,7 +9,7 @@ const scenarioLengthMax = 2 ** 20;
  * Returns the files that a caller has sent with a scenario. Throws WireError if the scenario and its files
  * are too large.
  */
-export function filesOfRequest(scenario: string, files: unknown): ScenarioFiles {
+export function parseRequestFiles(scenario: string, files: unknown): ScenarioFiles {
   const fileEntries = Object.entries(isRecord(files) ? files : {}).map(
     ([name, text]) => [name, String(text)] as const,
   );

@@ -25,7 +25,7 @@ export const lateGrantMs = 3_000;
  */
 export class ScenarioRun {
   /** Pending requests to the user's client for temporary RBAC grants. */
-  readonly grants: CallerTasks<TemporaryGrant>;
+  readonly grantRequests: CallerTasks<TemporaryGrant>;
   readonly #dependencies: ScenarioDependencies;
   readonly #scenario: Scenario;
   readonly #emit: (event: ScenarioEvent) => void;
@@ -44,7 +44,7 @@ export class ScenarioRun {
     this.#scenario = scenario;
     this.#emit = emit;
     this.#undoLog = leftovers;
-    this.grants = new CallerTasks(dependencies.world);
+    this.grantRequests = new CallerTasks(dependencies.world);
     this.#isStepwise = stepwise;
   }
 
@@ -141,7 +141,7 @@ export class ScenarioRun {
     sendToCaller: (id: string) => void,
   ): Promise<void> {
     try {
-      await this.grants.request(grant, signal, sendToCaller);
+      await this.grantRequests.request(grant, signal, sendToCaller);
     } finally {
       if (signal.aborted) await this.#dependencies.world.timers.sleep(lateGrantMs);
     }

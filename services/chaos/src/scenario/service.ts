@@ -10,7 +10,7 @@ import { UndoLog } from './leftovers.js';
 import { componentsMissingFor } from './needs.js';
 import { parseScenario } from './parse.js';
 import { permissionsOf, requirePermissions, userOf } from './permissions.js';
-import { filesOfRequest, rethrowAsInvalidArgument } from './request.js';
+import { parseRequestFiles, rethrowAsInvalidArgument } from './request.js';
 import { lateGrantMs, ScenarioRun } from './run.js';
 import type { Scenario } from './scenario.js';
 import { describeUndoEntry, undo } from './undo.js';
@@ -61,9 +61,9 @@ export class Scenarios {
       unary: {
         [liveMethods.labs]: async () =>
           toResponse({ labs: await this.#labs.list().catch(rethrowAsInvalidArgument) }),
-        [liveMethods.loan]: ({ head }) => toResponse(this.#currentRun?.grants.pending(idOf(head)) ?? {}),
+        [liveMethods.loan]: ({ head }) => toResponse(this.#currentRun?.grantRequests.pending(idOf(head)) ?? {}),
         [liveMethods.proceed]: ({ head }) => {
-          if (this.#currentRun !== undefined && idOf(head) !== undefined) this.#currentRun.grants.finish(head);
+          if (this.#currentRun !== undefined && idOf(head) !== undefined) this.#currentRun.grantRequests.finish(head);
           else if (this.#currentRun?.proceed() !== true)
             throw new WireError('failedPrecondition', 'no scenario is waiting for you to continue');
           return toResponse({});
@@ -142,7 +142,7 @@ async function readScenario(head: unknown, labs: Labs): Promise<Scenario> {
         'invalidArgument',
         'expected { scenario: text, files?: { NAME: text } } or { lab: name }',
       );
-    return parseScenario(scenario, filesOfRequest(scenario, files), {
+    return parseScenario(scenario, parseRequestFiles(scenario, files), {
       isFailoverTest: isFailoverTest === true,
     });
   } catch (error) {

@@ -14,7 +14,7 @@ export const pollIntervalMs = 100;
 export class StepRunner {
   readonly #dependencies: ScenarioDependencies;
   readonly #reason: string;
-  readonly #faults = new Map<string, string | undefined>();
+  readonly #faultNamesById = new Map<string, string | undefined>();
   readonly #undoLog: UndoLog;
   readonly #writer: ObjectWriter;
   readonly #certificates = new Certificates();
@@ -34,7 +34,7 @@ export class StepRunner {
   }
 
   get faultIds(): string[] {
-    return [...this.#faults.keys()];
+    return [...this.#faultNamesById.keys()];
   }
 
   /** Runs a step and returns what was observed, if anything. */
@@ -102,7 +102,7 @@ export class StepRunner {
     await this.#undoLog.add({ is: 'faults', reason: this.#reason });
     this.#leaderBefore = verdict.raft.leader;
     const record = await engine.inject(step.fault, { origin: 'scenario', reason: this.#reason });
-    this.#faults.set(record.id, step.as);
+    this.#faultNamesById.set(record.id, step.as);
     const summary = record.targets.length === 0 ? record.id : `${record.id} at ${record.targets.join(', ')}`;
     return [summary, ...(record.warnings ?? [])].join('; ');
   }
@@ -114,15 +114,15 @@ export class StepRunner {
   }
 
   async #heal(faultName: string | undefined): Promise<string> {
-    const faultIdsToHeal = [...this.#faults].filter(([, name]) => faultName === undefined || name === faultName).map(([id]) => id);
-    const healed: string[] = [];
+    const faultIdsToHeal = [...this.#faultNamesById].filter(([, name]) => faultName === undefined || name === faultName).map(([id]) => id);
+    const healedIds: string[] = [];
     for (const id of faultIdsToHeal) {
       const response = await this.#dependencies.engine.heal(id);
-      healed.push(...response.healed);
+      healedIds.push(...response.healed);
       const [unhealed] = response.notHealed;
       if (unhealed !== undefined) throw new StepFailure(`${unhealed.id} is not healed: ${unhealed.why}`);
     }
-    return healed.join(', ');
+    return healedIds.join(', ');
   }
 
   /**
@@ -158,7 +158,7 @@ export class StepRunner {
 
   #evaluationContext(sinceMs: number): EvaluationContext {
     const { verdict, engine, world } = this.#dependencies;
-    const lastId = [...this.#faults.keys()].at(-1);
+    const lastId = [...this.#faultNamesById.keys()].at(-1);
     return {
       ...this.#dependencies,
       sinceMs,

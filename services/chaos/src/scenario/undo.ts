@@ -30,7 +30,7 @@ const order: readonly UndoEntry['is'][] = [
 ];
 
 /** Controllers need the finalizers of these kinds to delete the data behind them. */
-const finalizedKinds = ['CustomResourceDefinition', 'PersistentVolume'];
+const kindsThatNeedFinalizers = ['CustomResourceDefinition', 'PersistentVolume'];
 
 /**
  * Undoes a scenario's changes to the cluster, and returns a message for each failure. A failed entry stays in
@@ -130,10 +130,10 @@ async function deleteWithGrant(
 ): Promise<void> {
   try {
     await deleteObject(dependencies, target, uid);
-    if (finalizedKinds.includes(target.kind.kind)) return;
+    if (kindsThatNeedFinalizers.includes(target.kind.kind)) return;
     // Remove any finalizers, because they would keep a deleted role binding or webhook in effect.
-    const existing = await withRetry(dependencies.world, () => readObject(dependencies.client, target));
-    if (existing !== undefined && (uid === undefined || existing.metadata.uid === uid))
+    const remainingObject = await withRetry(dependencies.world, () => readObject(dependencies.client, target));
+    if (remainingObject !== undefined && (uid === undefined || remainingObject.metadata.uid === uid))
       await patchObject(dependencies, target, { metadata: { finalizers: null } }).catch(ignoreNotFound);
   } catch (error) {
     if (!isDenied(error) || target.namespace === undefined) throw error;

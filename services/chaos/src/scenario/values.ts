@@ -30,7 +30,7 @@ const typesWithoutText = ['boolean', 'number', 'int32', 'int64', 'quantity'];
  * Parses a fault. Faults have no schema, so ambiguous scalars are first read as booleans and numbers, and as
  * strings if that fails. Throws FaultError.
  */
-export function faultOf(node: YamlNode) {
+export function parseFaultNode(node: YamlNode) {
   try {
     return parseFault(convertNode(node, undefined, ({ value }) => withoutBigint(value)));
   } catch (error) {

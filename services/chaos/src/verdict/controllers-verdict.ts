@@ -67,7 +67,7 @@ export class ControllersVerdict {
       const markDirty = () => {
         this.#isDirty = true;
       };
-      informer.handle({ changed: markDirty, deleted: markDirty });
+      informer.addHandlers({ changed: markDirty, deleted: markDirty });
       allInformers.push(informer);
       return informer;
     };

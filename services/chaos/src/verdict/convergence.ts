@@ -117,7 +117,7 @@ function checkServices({ services: allServices, pods, endpointSlices, endpoints 
     endpointSlices,
     ({ metadata }) => `${metadata.namespace}/${metadata.labels?.[serviceLabel]}`,
   );
-  const endpointsOf = groupBy(endpoints, ({ metadata }) => nameOf(metadata));
+  const endpointsByService = groupBy(endpoints, ({ metadata }) => nameOf(metadata));
   return allServices.flatMap(({ metadata, spec }) => {
     const selector = spec?.selector;
     const hasSelector = selector !== undefined && Object.keys(selector).length > 0;
@@ -127,7 +127,7 @@ function checkServices({ services: allServices, pods, endpointSlices, endpoints 
     );
     const slices = slicesOf.get(nameOf(metadata)) ?? [];
     const [primaryFamily = 'IPv4', ...otherFamilies] = spec?.ipFamilies ?? [];
-    const inEndpoints = (endpointsOf.get(nameOf(metadata)) ?? [])
+    const inEndpoints = (endpointsByService.get(nameOf(metadata)) ?? [])
       .flatMap(({ subsets }) => subsets ?? [])
       .flatMap(({ addresses }) => addresses ?? [])
       .map(({ ip }) => ip);

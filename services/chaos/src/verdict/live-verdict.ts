@@ -8,10 +8,10 @@ import {
 } from '@kubelab/chaos';
 import { type ApiTransport, Client, connectApiserver } from '@kubelab/client';
 import { connectStore } from '@kubelab/store';
-import { currentValueOf, derived, type MayChange, type WireContext } from '@kubelab/wire';
+import { currentValueOf, mapLiveValue, type MayChange, type WireContext } from '@kubelab/wire';
 import type { Address, Timer, TlsMaterial } from '@kubelab/world';
 import type { Addresses } from '../component-calls.js';
-import { failoverReport, type Measurements } from '../report/failover-report.js';
+import { buildFailoverReport, type Measurements } from '../report/failover-report.js';
 import { FailureLog } from '../report/failure-log.js';
 import { incidentOfFault } from '../report/fault-incident.js';
 import { GapLog } from '../report/gap-log.js';
@@ -31,7 +31,7 @@ export const clientsMax = 16;
 /** The interval at which the store's members are polled: during faults, and otherwise. */
 const raftPollMs = { duringFault: 50, well: 250 };
 /** After a fault has changed, the members are polled at the faster rate for this long. */
-const fastPollingMs = 10_000;
+const fastPollingWindowMs = 10_000;
 const followEveryMs = 500;
 /**
  * How long a fault's report waits at most, after the healing, for the cluster to recover and the etcd
@@ -85,16 +85,16 @@ export class LiveVerdict {
   #polling: Timer | undefined;
   readonly #activeFaultIds = new Set<string>();
   /** Monotonic time of the last injection or healing. */
-  #faultChangedMs = Number.NEGATIVE_INFINITY;
+  #faultChangedAtMs = Number.NEGATIVE_INFINITY;
   /** Number of reports that are being made. */
   #reporting = 0;
   #closed = false;
 
   constructor(dependencies: LiveVerdictDependencies) {
     this.#dependencies = dependencies;
-    this.#members = derived(dependencies.components, membersOf);
-    this.#memberAddresses = derived(this.#members, Object.values<Address>);
-    this.#apiservers = derived(dependencies.apiservers, (list) =>
+    this.#members = mapLiveValue(dependencies.components, membersOf);
+    this.#memberAddresses = mapLiveValue(this.#members, Object.values<Address>);
+    this.#apiservers = mapLiveValue(dependencies.apiservers, (list) =>
       indexByComponent(list, currentValueOf(dependencies.components)),
     );
     this.#poller = new RaftPoller(dependencies.context, dependencies.tls, this.#members);
@@ -203,7 +203,7 @@ export class LiveVerdict {
     if (isActive === this.#activeFaultIds.has(id)) return;
     if (isActive) this.#activeFaultIds.add(id);
     else this.#activeFaultIds.delete(id);
-    this.#faultChangedMs = this.#dependencies.context.world.clock.monotonicMs();
+    this.#faultChangedAtMs = this.#dependencies.context.world.clock.monotonicMs();
     this.#poll();
   }
 
@@ -215,29 +215,29 @@ export class LiveVerdict {
     this.#reporting += 1;
     this.#poll();
     try {
-      return await this.#effectsOf(record);
+      return await this.#measureEffects(record);
     } finally {
       this.#reporting -= 1;
     }
   }
 
-  async #effectsOf(record: FinishedFault): Promise<FailoverReport> {
+  async #measureEffects(record: FinishedFault): Promise<FailoverReport> {
     const { clock, timers } = this.#dependencies.context.world;
     const monotonic = (epochMs: number) => clock.monotonicMs() - (clock.nowMs() - epochMs);
     const fromMs = monotonic(record.injectedAtMs);
-    const healedMs = monotonic(record.healedAtMs ?? clock.nowMs());
+    const healedAtMs = monotonic(record.healedAtMs ?? clock.nowMs());
     const checkers = this.#checkers;
     const measured = this.#measured;
     const getDesiredPods = () => checkers?.controllers.desiredPodCounts() ?? new Map<string, number>();
-    const waitUntil = async (holds: () => boolean) => {
-      while (!holds() && clock.monotonicMs() < healedMs + recoveryMaxMs && !this.#closed)
+    const waitUntil = async (condition: () => boolean) => {
+      while (!condition() && clock.monotonicMs() < healedAtMs + recoveryMaxMs && !this.#closed)
         await timers.sleep(pollIntervalMs);
       return clock.monotonicMs();
     };
     // Wait at least half a second after the healing, because the effects of a fault may appear late.
-    const hasSettled = () => clock.monotonicMs() > healedMs + pollIntervalMs * 5;
-    const toMs = await waitUntil(() => hasSettled() && this.#hasRecovered(fromMs, healedMs, getDesiredPods()));
-    const span = { fromMs, toMs, healedMs, desiredReplicas: getDesiredPods() };
+    const hasSettled = () => clock.monotonicMs() > healedAtMs + pollIntervalMs * 5;
+    const toMs = await waitUntil(() => hasSettled() && this.#hasRecovered(fromMs, healedAtMs, getDesiredPods()));
+    const span = { fromMs, toMs, healedAtMs, desiredReplicas: getDesiredPods() };
     // A stopped verdict does not check any more operations.
     if (checkers !== undefined)
       await waitUntil(() => checkers !== this.#checkers || checkers.store.judgedToMs >= toMs);
@@ -246,7 +246,7 @@ export class LiveVerdict {
     const address = currentValueOf(components)['history-0'];
     const incident =
       address && !this.#closed ? await incidentOfFault(context, { address, tls }, record.id) : undefined;
-    return failoverReport(record, measured, { ...span, judgedToMs: checkers?.store.judgedToMs }, incident);
+    return buildFailoverReport(record, measured, { ...span, judgedToMs: checkers?.store.judgedToMs }, incident);
   }
 
   async close(): Promise<void> {
@@ -311,7 +311,7 @@ export class LiveVerdict {
     const { clock } = this.#dependencies.context.world;
     if (isViolated(report)) return 'violated';
     if (isUndecided) return 'undecided';
-    const sinceFaultMs = clock.monotonicMs() - this.#faultChangedMs;
+    const sinceFaultMs = clock.monotonicMs() - this.#faultChangedAtMs;
     // All operations that started during a fault have been checked.
     const isJudged =
       report.store.linearizable === true && clock.nowMs() - report.store.checkedTo < sinceFaultMs;
@@ -330,7 +330,7 @@ export class LiveVerdict {
   #poll(): void {
     if (this.#polling !== undefined || this.#closed) return;
     const { clock, timers } = this.#dependencies.context.world;
-    const isNearFault = this.#activeFaultIds.size > 0 || clock.monotonicMs() - this.#faultChangedMs < fastPollingMs;
+    const isNearFault = this.#activeFaultIds.size > 0 || clock.monotonicMs() - this.#faultChangedAtMs < fastPollingWindowMs;
     if (!isNearFault && this.#checkers === undefined && this.#reporting === 0) return;
     const sample = async () => {
       try {

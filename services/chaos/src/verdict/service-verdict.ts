@@ -50,7 +50,7 @@ export class ServiceVerdict {
   readonly #dependencies: ServiceVerdictDependencies;
   readonly #stopping = new AbortController();
   #timer: Timer | undefined;
-  #deploying: Promise<void> | undefined;
+  #deployTask: Promise<void> | undefined;
   #requestCount = 0;
   #failedCount = 0;
   #inFlight = 0;
@@ -76,8 +76,8 @@ export class ServiceVerdict {
     await this.#createWithRetry(() =>
       client.for<Namespace>(namespaceKind).create(buildNamespace(namespace), { signal }),
     );
-    this.#deploying = this.#deploy();
-    if (this.#missingKinds().length === 0) await this.#deploying;
+    this.#deployTask = this.#deploy();
+    if (this.#missingKinds().length === 0) await this.#deployTask;
   }
 
   #missingKinds(): readonly string[] {
@@ -89,7 +89,7 @@ export class ServiceVerdict {
     const { signal } = this.#stopping;
     while (this.#missingKinds().length > 0 && !signal.aborted) await world.timers.sleep(retryMs);
     await this.#createWithRetry(() =>
-      client.for<Deployment>(deploymentKind).create(deployment(namespace), { signal }),
+      client.for<Deployment>(deploymentKind).create(buildDeployment(namespace), { signal }),
     );
     await this.#createWithRetry(() =>
       client.for<Service>(serviceKind).create(buildService(namespace), { signal }),
@@ -103,7 +103,7 @@ export class ServiceVerdict {
     this.#timer?.cancel();
     this.#stopping.abort();
     const { client, namespace } = this.#dependencies;
-    await this.#deploying;
+    await this.#deployTask;
     // Without a controller-manager the namespace would stay Terminating, and block the next verdict.
     if (this.#missingKinds().includes('controller-manager')) return;
     try {
@@ -191,11 +191,11 @@ export class ServiceVerdict {
   }
 
   #nextTarget(): { host: string; port: number; path: string } | undefined {
-    const { nodeAddresses, getService: find, namespace } = this.#dependencies;
+    const { nodeAddresses, getService: findService, namespace } = this.#dependencies;
     const hosts = nodeAddresses();
     this.#nodeIndex += 1;
     const host = hosts[this.#nodeIndex % Math.max(1, hosts.length)];
-    const port = find(`${namespace}/${appName}`)?.spec?.ports?.[0]?.nodePort;
+    const port = findService(`${namespace}/${appName}`)?.spec?.ports?.[0]?.nodePort;
     return host === undefined || port === undefined ? undefined : { host, port, path: '/healthz' };
   }
 }
@@ -207,7 +207,7 @@ function buildNamespace(namespace: string): KubeObject {
 }
 
 /** The pods are spread over nodes, and are evicted from a failed node after seconds instead of minutes. */
-function deployment(namespace: string): Deployment {
+function buildDeployment(namespace: string): Deployment {
   const shortTolerations = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'].map((key) => ({
     key,
     operator: 'Exists',

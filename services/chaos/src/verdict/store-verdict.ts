@@ -282,7 +282,7 @@ export class StoreVerdict {
     log.judged(writeOutcomes(recorder));
     const answeredCount = recorder.completedCount;
     if (this.#latest !== undefined) revisions.push(this.#latest);
-    const bounds = { lateMs: 0, earlyMs: 0, disturbedAtMs: [] };
+    const bounds = { lateMs: 0, earlyToleranceMs: 0, disturbedAtMs: [] };
     const { finding, undecided } = judge(recorder, bounds, { configurationsMax });
     this.#latest = revisions.reduce<RevisionEntry | undefined>(
       (latest, entry) => (latest === undefined || entry.revision > latest.revision ? entry : latest),

@@ -59,12 +59,12 @@ export class WatchLedger {
   readonly #positions = new Map<string, Position>();
   /** All versions up to this one have been checked and discarded. */
   #settledTo = 0;
-  #events = 0;
-  #gaps = 0;
-  #duplicates = 0;
+  #eventCount = 0;
+  #gapCount = 0;
+  #duplicateCount = 0;
   #outOfOrderCount = 0;
-  #forgotten = 0;
-  #example: string | undefined;
+  #laggingWatchCount = 0;
+  #firstProblem: string | undefined;
 
   /**
    * Starts a watch, or restarts it after its history was compacted. It must report
@@ -95,12 +95,12 @@ export class WatchLedger {
     return this.#positions.get(watch)?.completeTo;
   }
 
-  event(watch: string, event: SeenEvent): void {
+  recordEvent(watch: string, event: SeenEvent): void {
     const position = this.#positions.get(watch);
     if (position === undefined) return;
-    this.#events += 1;
+    this.#eventCount += 1;
     const { resourceVersion } = event;
-    const delivery = `${watch} delivered ${describe(event)}`;
+    const delivery = `${watch} delivered ${describeEvent(event)}`;
     if (resourceVersion <= this.#settledTo) {
       // The events up to this version have been checked and discarded, so only the order can be checked.
       if (resourceVersion <= position.completeTo) {
@@ -113,14 +113,14 @@ export class WatchLedger {
     }
     const storedEvent = this.#register(event, watch);
     if (storedEvent.seenBy.has(watch) || resourceVersion === position.lastVersion) {
-      this.#duplicates += 1;
+      this.#duplicateCount += 1;
       this.#recordProblem(`${delivery} twice`);
     } else if (resourceVersion <= position.completeTo) {
       this.#outOfOrderCount += 1;
       this.#recordProblem(`${delivery} after it had delivered everything up to ${position.completeTo}`);
     } else if (storedEvent.event.type !== event.type || storedEvent.event.content !== event.content) {
-      this.#gaps += 1;
-      this.#recordProblem(`${delivery}; ${storedEvent.source} saw it as ${describe(storedEvent.event)}`);
+      this.#gapCount += 1;
+      this.#recordProblem(`${delivery}; ${storedEvent.source} saw it as ${describeEvent(storedEvent.event)}`);
     }
     storedEvent.seenBy.add(watch);
     position.lastVersion = Math.max(position.lastVersion, resourceVersion);
@@ -152,24 +152,24 @@ export class WatchLedger {
 
   counts(): LedgerCounts {
     return {
-      events: this.#events,
-      gaps: this.#gaps,
-      duplicates: this.#duplicates,
+      events: this.#eventCount,
+      gaps: this.#gapCount,
+      duplicates: this.#duplicateCount,
       backwards: this.#outOfOrderCount,
-      example: this.#example,
-      forgotten: this.#forgotten,
+      example: this.#firstProblem,
+      forgotten: this.#laggingWatchCount,
     };
   }
 
   #register(event: SeenEvent, source: string): StoredEvent {
     const storedEvent = this.#eventsByVersion.get(event.resourceVersion);
     if (storedEvent !== undefined) return storedEvent;
-    const fresh: StoredEvent = { event, source, seenBy: new Set() };
-    this.#eventsByVersion.set(event.resourceVersion, fresh);
+    const newEvent: StoredEvent = { event, source, seenBy: new Set() };
+    this.#eventsByVersion.set(event.resourceVersion, newEvent);
     // If a watch had already passed this version before it was known, the later check for gaps finds the
     // missing event.
     if (this.#eventsByVersion.size > storedEventsMax) this.#dropOldest();
-    return fresh;
+    return newEvent;
   }
 
   /**
@@ -194,9 +194,9 @@ export class WatchLedger {
     { event, source, seenBy }: StoredEvent,
   ): void {
     if (event.resourceVersion <= startVersion || seenBy.has(watch)) return;
-    this.#gaps += 1;
+    this.#gapCount += 1;
     this.#recordProblem(
-      `${watch} skipped ${describe(event)}, which ${source} saw, and continued to ${completeTo}`,
+      `${watch} skipped ${describeEvent(event)}, which ${source} saw, and continued to ${completeTo}`,
     );
   }
 
@@ -212,15 +212,15 @@ export class WatchLedger {
     for (const position of this.#positions.values()) {
       if (position.completeTo >= cutoffVersion || position.startVersion >= cutoffVersion) continue;
       position.startVersion = cutoffVersion;
-      this.#forgotten += 1;
+      this.#laggingWatchCount += 1;
     }
   }
 
   #recordProblem(description: string): void {
-    this.#example ??= description;
+    this.#firstProblem ??= description;
   }
 }
 
-function describe({ type, name, resourceVersion, content }: SeenEvent): string {
+function describeEvent({ type, name, resourceVersion, content }: SeenEvent): string {
   return `${type} ${name} = ${content} at ${resourceVersion}`;
 }

@@ -10,7 +10,7 @@ import { type LedgerCounts, type SeenEvent, WatchLedger } from './watch-ledger.j
 const objectCount = 8;
 const writeEveryMs = 200;
 /** One of this many writes deletes an object. */
-const deleteEvery = 15;
+const writesPerDelete = 15;
 const retryMs = 100;
 /** Half of the watches disconnect at random times and then resume. */
 const leaveAfterMsMax = 3_000;
@@ -115,7 +115,7 @@ export class WatchVerdict {
     for (let turn = 1; !signal.aborted; turn += 1) {
       const name = `watched-${world.random.int(objectCount)}`;
       try {
-        if (turn % deleteEvery === 0) await maps.delete({ namespace, name }, {}, { signal });
+        if (turn % writesPerDelete === 0) await maps.delete({ namespace, name }, {}, { signal });
         else await this.#put(maps, name, `${turn}`);
       } catch (error) {
         // A failed write is ignored. If it was applied, the watches report it and are compared.
@@ -183,8 +183,8 @@ export class WatchVerdict {
 
   async #watchOnce({ name, signal, leaves }: WatchSpec, maps: ReturnType<typeof mapsOf>): Promise<void> {
     const { world, namespace, gaps } = this.#dependencies;
-    const disconnect = new AbortController();
-    const stopped = () => disconnect.abort();
+    const disconnectController = new AbortController();
+    const stopped = () => disconnectController.abort();
     signal.addEventListener('abort', stopped, { once: true });
     const resourceVersion = `${this.#ledger.resumeVersionOf(name) ?? 0}`;
     const timer = leaves
@@ -193,9 +193,9 @@ export class WatchVerdict {
     try {
       for await (const event of maps.watch(
         { namespace, labelSelector, resourceVersion },
-        disconnect.signal,
+        disconnectController.signal,
       )) {
-        if (disconnect.signal.aborted) return;
+        if (disconnectController.signal.aborted) return;
         const nowMs = world.clock.monotonicMs();
         this.#lastEventMs.set(name, nowMs);
         gaps.endGap(name, nowMs);
@@ -203,7 +203,7 @@ export class WatchVerdict {
       }
       // The server closed the watch normally; the caller resumes it.
     } catch (error) {
-      if (!disconnect.signal.aborted || !(error instanceof ApiError)) throw error;
+      if (!disconnectController.signal.aborted || !(error instanceof ApiError)) throw error;
     } finally {
       timer?.cancel();
       signal.removeEventListener('abort', stopped);
@@ -214,7 +214,7 @@ export class WatchVerdict {
     const resourceVersion = versionOf(object);
     if (type === 'BOOKMARK') this.#ledger.recordBookmark(watch, resourceVersion);
     else if (type !== 'ERROR')
-      this.#ledger.event(watch, {
+      this.#ledger.recordEvent(watch, {
         type,
         name: object.metadata.name ?? '',
         resourceVersion,

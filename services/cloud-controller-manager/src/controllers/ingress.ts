@@ -27,7 +27,7 @@ import {
 } from '../ingress/service.js';
 
 const className = 'kubelab';
-const defaultAnnotation = 'ingressclass.kubernetes.io/is-default-class';
+const defaultClassAnnotation = 'ingressclass.kubernetes.io/is-default-class';
 /** Changes within this time are applied together. */
 const settleMs = 20;
 
@@ -49,14 +49,14 @@ export function ingressController(options: IngressOptions): CloudController {
     start: (context, queue) => {
       const reconcileSoon = () => queue.addAfter('all', settleMs);
       const handlers = { changed: reconcileSoon, deleted: reconcileSoon };
-      context.informer<Ingress>(ingressKind).handle(handlers);
-      context.informer<IngressClass>(ingressClassKind).handle(handlers);
+      context.informer<Ingress>(ingressKind).addHandlers(handlers);
+      context.informer<IngressClass>(ingressClassKind).addHandlers(handlers);
       const requiredNodePorts = [options.nodePorts?.http, options.nodePorts?.https];
       const isRelevant = (service: Service | undefined) =>
         service !== undefined &&
         (keyOf(service) === ingressServiceKey ||
           service.spec?.ports?.some(({ nodePort = 0 }) => requiredNodePorts.includes(nodePort)) === true);
-      context.informer<Service>(serviceKind).handle({
+      context.informer<Service>(serviceKind).addHandlers({
         changed: (service, old) => (isRelevant(service) || isRelevant(old)) && reconcileSoon(),
         deleted: (service) => isRelevant(service) && reconcileSoon(),
       });
@@ -75,9 +75,9 @@ class IngressReconciler {
   readonly #context: CloudContext;
   readonly #options: IngressOptions;
   readonly #reconcileSoon: () => void;
-  #front: { readonly front: IngressFront; readonly address: ServerAddress } | undefined;
+  #activeProxy: { readonly front: IngressFront; readonly address: ServerAddress } | undefined;
   /** Whether the class was created or found. From then on it is not recreated if a user deletes it. */
-  #hasClass = false;
+  #wasClassEnsured = false;
   /** The missing Secrets that already have an Event, as `INGRESS-UID/NAME`. */
   #reportedSecrets = new Set<string>();
 
@@ -98,11 +98,11 @@ class IngressReconciler {
       this.stop();
       if (service !== undefined) await withdrawServer(client, callContext);
     } else {
-      this.#front ??= await this.#startProxy();
-      if (this.#front === undefined) return;
-      this.#front.front.serve(served);
-      this.#reportSecrets(this.#front.front, served, callContext);
-      await publishServer(client, service, this.#front.address, callContext);
+      this.#activeProxy ??= await this.#startProxy();
+      if (this.#activeProxy === undefined) return;
+      this.#activeProxy.front.serve(served);
+      this.#reportSecrets(this.#activeProxy.front, served, callContext);
+      await publishServer(client, service, this.#activeProxy.address, callContext);
       if (service !== undefined) await this.#ensureNodePorts(service, callContext);
     }
     for (const ingress of ingresses) {
@@ -116,8 +116,8 @@ class IngressReconciler {
   }
 
   stop(): void {
-    this.#front?.front.stop();
-    this.#front = undefined;
+    this.#activeProxy?.front.stop();
+    this.#activeProxy = undefined;
     this.#options.serving?.(false);
   }
 
@@ -163,7 +163,7 @@ class IngressReconciler {
       keyOf(slice) === ingressServiceKey && this.#reconcileSoon();
     this.#context
       .informer<EndpointSlice>(endpointSliceKind)
-      .handle({ changed: onSliceChanged, deleted: onSliceChanged });
+      .addHandlers({ changed: onSliceChanged, deleted: onSliceChanged });
     this.#options.serving?.(true);
     return { front, address };
   }
@@ -202,23 +202,23 @@ class IngressReconciler {
   async #ensureClass(callContext: CallContext): Promise<void> {
     const classes = this.#context.informer<IngressClass>(ingressClassKind).list();
     const client = this.#context.client.for<IngressClass>(ingressClassKind);
-    const isDefault = ({ metadata }: IngressClass) => metadata.annotations?.[defaultAnnotation] === 'true';
+    const isDefault = ({ metadata }: IngressClass) => metadata.annotations?.[defaultClassAnnotation] === 'true';
     const builtInClass = classes.find(({ metadata }) => metadata.name === className);
-    const hasOther = classes.some((ingressClass) => ingressClass !== builtInClass && isDefault(ingressClass));
-    if (builtInClass !== undefined && hasOther && isDefault(builtInClass)) {
-      const patch = { metadata: { annotations: { [defaultAnnotation]: 'false' } } };
+    const hasOtherDefault = classes.some((ingressClass) => ingressClass !== builtInClass && isDefault(ingressClass));
+    if (builtInClass !== undefined && hasOtherDefault && isDefault(builtInClass)) {
+      const patch = { metadata: { annotations: { [defaultClassAnnotation]: 'false' } } };
       await client.patch({ name: className }, 'merge', patch, callContext);
     }
-    if (builtInClass === undefined && !this.#hasClass)
+    if (builtInClass === undefined && !this.#wasClassEnsured)
       await client.create(
         {
           apiVersion: 'networking.k8s.io/v1',
           kind: 'IngressClass',
-          metadata: { name: className, annotations: { [defaultAnnotation]: String(!hasOther) } },
+          metadata: { name: className, annotations: { [defaultClassAnnotation]: String(!hasOtherDefault) } },
           spec: { controller: ingressControllerName },
         },
         callContext,
       );
-    this.#hasClass = true;
+    this.#wasClassEnsured = true;
   }
 }

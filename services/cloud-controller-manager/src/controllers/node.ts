@@ -19,7 +19,7 @@ export const nodeController: CloudController = {
   start: (context, queue) => {
     const { instances } = context.cloud;
     const nodes = context.informer<Node>(nodeKind);
-    nodes.handle({
+    nodes.addHandlers({
       changed: (node, _old, trace) => {
         if (isUninitialized(node) || providerIdOf(node) === '' || !isReady(node))
           queue.add(node.metadata.name, trace);

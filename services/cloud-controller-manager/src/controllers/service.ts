@@ -30,19 +30,19 @@ export const serviceController: CloudController = {
     const services = context.informer<Service>(serviceKind);
     const nodes = context.informer<Node>(nodeKind);
     /** Keys of Services whose spec has changed. They get an Event even if their status stays the same. */
-    const edited = new Set<string>();
+    const editedKeys = new Set<string>();
     const failureCounts = new Map<string, number>();
-    services.handle({
+    services.addHandlers({
       changed: (service, oldObject, trace) => {
         const isManaged = wantsBalancer(service) || hasFinalizer(service);
         // Called for its side effect: the provider reserves the addresses that the Service already has.
         if (isManaged && oldObject === undefined) balancers?.recognizes(service);
         if (!isManaged) return;
-        if (oldObject !== undefined && !deepEqual(oldObject.spec, service.spec)) edited.add(keyOf(service));
+        if (oldObject !== undefined && !deepEqual(oldObject.spec, service.spec)) editedKeys.add(keyOf(service));
         queue.add(keyOf(service), trace);
       },
       deleted: (service) => {
-        edited.delete(keyOf(service));
+        editedKeys.delete(keyOf(service));
         failureCounts.delete(keyOf(service));
         // Release the load balancer in case a user removed the finalizer. The call is idempotent.
         void balancers?.ensureDeleted(service);
@@ -52,7 +52,7 @@ export const serviceController: CloudController = {
     const enqueueAll = () => {
       for (const service of services.list()) if (wantsBalancer(service)) queue.add(keyOf(service));
     };
-    nodes.handle({
+    nodes.addHandlers({
       changed: (node, oldObject) => {
         if (isUsable(node) !== (oldObject !== undefined && isUsable(oldObject))) enqueueAll();
       },
@@ -61,7 +61,7 @@ export const serviceController: CloudController = {
     return async (key, callContext) => {
       const service = services.get(key);
       if (service === undefined || balancers === undefined) return undefined;
-      const isEdited = edited.delete(key);
+      const isEdited = editedKeys.delete(key);
       const reconciler = new LoadBalancerReconciler(context, balancers, service, callContext);
       const problem = await reconciler.reconcile(usableNodes(), isEdited);
       if (problem === undefined) {

@@ -35,10 +35,10 @@ export function volumeController(disks: Disks): CloudController {
       };
       context
         .informer<PersistentVolumeClaim>(claimKind)
-        .handle({ changed: (claim) => loadIfNeeded(provisionerOf(claim)) });
+        .addHandlers({ changed: (claim) => loadIfNeeded(provisionerOf(claim)) });
       context
         .informer<PersistentVolume>(volumeKind)
-        .handle({ changed: ({ spec }) => loadIfNeeded(spec?.csi?.driver) });
+        .addHandlers({ changed: ({ spec }) => loadIfNeeded(spec?.csi?.driver) });
       queue.add(storageClassKey);
       return async (key, callContext) => {
         if (key === storageClassKey) return ensureStorageClass(context, disks, callContext);

@@ -26,7 +26,7 @@ export interface Route {
    * Set if NetworkPolicies deny connections to every backend: one denied backend, to show in the request's
    * trace.
    */
-  readonly forbidden?: Backend | undefined;
+  readonly deniedBackend?: Backend | undefined;
   /** Describes the verdict of the NetworkPolicies. */
   readonly policyFor?: (backend: Backend) => string;
 }

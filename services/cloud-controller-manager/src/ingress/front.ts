@@ -66,12 +66,12 @@ export class IngressFront {
       this.#certificates = undefined;
       options.secretsChanged?.();
     };
-    this.#secrets.handle({ changed: invalidateCertificates, deleted: invalidateCertificates });
+    this.#secrets.addHandlers({ changed: invalidateCertificates, deleted: invalidateCertificates });
     this.#controllerPod = ingressControllerAt(options.host);
     this.#policies = new PolicyFeed({
       createCache: (kind) => new Informer(client, kind, { world, log }),
       slices: this.#slices,
-      followsNodes: false,
+      watchesNodes: false,
     });
     // Strict mode disables the node health checks, because common Ingress controllers learn of a dead node
     // only through its endpoints.
@@ -152,7 +152,7 @@ export class IngressFront {
       ingress: target.ingress,
       rule: target.rule,
       backends,
-      forbidden: permitted.length === 0 ? allBackends[0] : undefined,
+      deniedBackend: permitted.length === 0 ? allBackends[0] : undefined,
       policyFor: (backend) => verdictText(this.#policyVerdictFor(backend)),
     };
   }

@@ -26,7 +26,7 @@ export class NodeChecks {
 
   /** Updates the list of checked nodes, and calls the callback once their health is known. */
   whenHealthKnown(callback: () => void): void {
-    this.#healthChecks.follow(
+    this.#healthChecks.setTargets(
       currentValueOf(this.#nodeNames).flatMap((name) => {
         const { addresses, daemonEndpoints } = this.#nodes.get(name)?.status ?? {};
         const host = addresses?.find(({ type }) => type === 'InternalIP')?.address;

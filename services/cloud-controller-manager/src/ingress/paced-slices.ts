@@ -1,5 +1,5 @@
 import type { EndpointSlice } from '@kubelab/api';
-import { EndpointPacer, type Index, type Informer } from '@kubelab/client';
+import { EndpointSyncLimiter, type Index, type Informer } from '@kubelab/client';
 import type { World } from '@kubelab/world';
 
 type Snapshot = ReadonlyMap<string, readonly EndpointSlice[]>;
@@ -14,13 +14,13 @@ const serviceOf = ({ metadata }: EndpointSlice): string =>
 export class PacedSlices {
   readonly #slices: Informer<EndpointSlice>;
   readonly #index: Index<EndpointSlice>;
-  readonly #pacer: EndpointPacer | undefined;
+  readonly #pacer: EndpointSyncLimiter | undefined;
   #snapshot: Snapshot | undefined;
 
   constructor(world: World, slices: Informer<EndpointSlice>) {
     this.#slices = slices;
     this.#index = slices.index((slice) => [serviceOf(slice)]);
-    this.#pacer = EndpointPacer.createIfNeeded(world, () => {
+    this.#pacer = EndpointSyncLimiter.createIfNeeded(world, () => {
       const snapshot = this.#takeSnapshot();
       return () => {
         this.#snapshot = snapshot;
@@ -33,7 +33,7 @@ export class PacedSlices {
     if (this.#pacer === undefined) return;
     this.#snapshot = this.#takeSnapshot();
     const changed = () => this.#pacer?.requestSync();
-    this.#slices.handle({ changed, deleted: changed });
+    this.#slices.addHandlers({ changed, deleted: changed });
   }
 
   /** `serviceKey` is `NAMESPACE/NAME`. */

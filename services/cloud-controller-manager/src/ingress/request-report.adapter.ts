@@ -71,8 +71,8 @@ export class RequestReports {
         recordOutcome('succeeded', status);
       },
       requestRejected: (status) => {
-        if (route?.forbidden !== undefined) recordAttempt(route.forbidden, 'denied');
-        recordOutcome(route?.forbidden === undefined ? 'failed' : 'denied', status);
+        if (route?.deniedBackend !== undefined) recordAttempt(route.deniedBackend, 'denied');
+        recordOutcome(route?.deniedBackend === undefined ? 'failed' : 'denied', status);
       },
       responseClosed: (isComplete) => {
         trace?.countBytes('sent', socket.bytesRead - (this.#readBefore.get(socket) ?? 0));

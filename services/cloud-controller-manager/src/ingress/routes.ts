@@ -21,7 +21,7 @@ interface PathRule {
   readonly target: Target;
 }
 
-interface Host {
+interface HostRules {
   readonly paths: PathRule[];
   /** For requests that match none of the paths. */
   fallback?: Target;
@@ -34,17 +34,17 @@ interface Host {
  * and path, the older one wins.
  */
 export class RouteTable {
-  readonly #hosts = new Map<string, Host>();
+  readonly #rulesByHost = new Map<string, HostRules>();
 
   constructor(ingresses: readonly Ingress[]) {
     for (const ingress of [...ingresses].sort(byAge)) this.#addIngress(ingress);
-    for (const { paths } of this.#hosts.values()) paths.sort(bySpecificity);
+    for (const { paths } of this.#rulesByHost.values()) paths.sort(bySpecificity);
   }
 
   /** `host` has no port, and `path` no query. Returns undefined if no rule matches. */
   find(host: string, path: string): Target | undefined {
-    const catchAllRules = this.#hosts.get('');
-    const hostRules = this.#hosts.get(host) ?? this.#hosts.get(wildcardOf(host)) ?? catchAllRules;
+    const catchAllRules = this.#rulesByHost.get('');
+    const hostRules = this.#rulesByHost.get(host) ?? this.#rulesByHost.get(wildcardOf(host)) ?? catchAllRules;
     const rule = hostRules?.paths.find((candidate) =>
       candidate.isExact ? candidate.path === path : hasPrefix(path, candidate.path),
     );
@@ -54,7 +54,7 @@ export class RouteTable {
   #addIngress(ingress: Ingress): void {
     const { rules = [], defaultBackend } = ingress.spec ?? {};
     for (const { host = '', http } of rules) {
-      const { paths } = this.#host(host.toLowerCase());
+      const { paths } = this.#ensureHost(host.toLowerCase());
       for (const { path = '/', pathType, backend } of http?.paths ?? [])
         paths.push({
           path,
@@ -65,12 +65,12 @@ export class RouteTable {
     if (defaultBackend === undefined) return;
     const hosts = rules.length === 0 ? [''] : rules.map(({ host = '' }) => host.toLowerCase());
     for (const host of hosts)
-      this.#host(host).fallback ??= targetOf(ingress, defaultBackend, '(default backend)');
+      this.#ensureHost(host).fallback ??= targetOf(ingress, defaultBackend, '(default backend)');
   }
 
-  #host(name: string): Host {
-    const hostRules = this.#hosts.get(name) ?? { paths: [] };
-    this.#hosts.set(name, hostRules);
+  #ensureHost(name: string): HostRules {
+    const hostRules = this.#rulesByHost.get(name) ?? { paths: [] };
+    this.#rulesByHost.set(name, hostRules);
     return hostRules;
   }
 }

@@ -274,7 +274,7 @@ const deniedByPolicy: ErrorResponse = {
 
 function findRoutingError(route: Route | undefined): ErrorResponse | undefined {
   if (route === undefined) return notFound;
-  if (route.forbidden !== undefined) return deniedByPolicy;
+  if (route.deniedBackend !== undefined) return deniedByPolicy;
   return route.backends.length === 0 ? { code: 503, text: 'Service Unavailable' } : undefined;
 }
 

@@ -7,7 +7,7 @@ import { addressInCidr, type Cidr, containsIp, parseCidr, parseIp, sizeOfCidr } 
 export class AddressPool {
   readonly range: string;
   readonly #cidr: Cidr;
-  readonly #holders = new Map<string, string>();
+  readonly #holdersByAddress = new Map<string, string>();
   readonly #addressesByHolder = new Map<string, string>();
   /**
    * The position of the last address that was given out. Allocation continues after it, so that a released
@@ -29,7 +29,7 @@ export class AddressPool {
   }
 
   holderOf(address: string): string | undefined {
-    return this.#holders.get(address);
+    return this.#holdersByAddress.get(address);
   }
 
   addressOf(holder: string): string | undefined {
@@ -42,10 +42,10 @@ export class AddressPool {
    */
   reserve(holder: string, address: string): boolean {
     if (!this.contains(address)) return false;
-    const currentHolder = this.#holders.get(address);
+    const currentHolder = this.#holdersByAddress.get(address);
     if (currentHolder !== undefined) return currentHolder === holder;
     this.release(holder);
-    this.#holders.set(address, holder);
+    this.#holdersByAddress.set(address, holder);
     this.#addressesByHolder.set(holder, address);
     return true;
   }
@@ -72,7 +72,7 @@ export class AddressPool {
     const address = this.#addressesByHolder.get(holder);
     if (address === undefined) return;
     this.#addressesByHolder.delete(holder);
-    this.#holders.delete(address);
+    this.#holdersByAddress.delete(address);
   }
 
   #isReserved(address: string): boolean {

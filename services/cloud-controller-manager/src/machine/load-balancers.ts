@@ -47,12 +47,12 @@ export class MachineLoadBalancers implements LoadBalancers {
   }
 
   recognizes(service: Service): boolean {
-    const holder = holderOf(service);
+    const serviceId = serviceIdOf(service);
     const addresses = publishedAddresses(service);
     const inPool = addresses.filter((address) => this.#poolOf(address)?.contains(address) === true);
     for (const address of inPool) {
       const pool = this.#poolOf(address);
-      if (pool?.addressOf(holder) === undefined) pool?.reserve(holder, address);
+      if (pool?.addressOf(serviceId) === undefined) pool?.reserve(serviceId, address);
     }
     // A loopback address outside the range also belongs to this provider: the range changes with the
     // cluster's port, and no other provider publishes loopback addresses.
@@ -60,16 +60,16 @@ export class MachineLoadBalancers implements LoadBalancers {
   }
 
   async ensure(service: Service): Promise<readonly LoadBalancerIngress[]> {
-    const holder = holderOf(service);
+    const serviceId = serviceIdOf(service);
     const pools = this.#poolsFor(service);
-    for (const pool of this.#pools.values()) if (!pools.includes(pool)) pool.release(holder);
+    for (const pool of this.#pools.values()) if (!pools.includes(pool)) pool.release(serviceId);
     const addresses = pools.map((pool) => allocateAddress(pool, service));
     // Only IPv4 can be checked: the machine lacks an IPv6 address until a kube-proxy serves it.
     const ipv4Address = addresses.find((address) => ipFamilyOf(address) === 'IPv4');
     if (ipv4Address !== undefined) {
-      if (!publishedAddresses(service).includes(ipv4Address) && this.#checkedAddresses.get(holder) !== ipv4Address)
+      if (!publishedAddresses(service).includes(ipv4Address) && this.#checkedAddresses.get(serviceId) !== ipv4Address)
         await this.#checkPorts(ipv4Address, service.spec?.ports ?? []);
-      this.#checkedAddresses.set(holder, ipv4Address);
+      this.#checkedAddresses.set(serviceId, ipv4Address);
     }
     return addresses.map((ip) => ({ ip, ipMode: 'VIP' }));
   }
@@ -80,12 +80,12 @@ export class MachineLoadBalancers implements LoadBalancers {
     const [address] = this.#pools.get('IPv4')?.range.split('/') ?? [];
     if (address === undefined) return undefined;
     const problem = await this.#tryPort?.(address, port, 'TCP');
-    return problem && explain(problem, { address, port, lowest: port });
+    return problem && describePortProblem(problem, { address, port, lowest: port });
   }
 
   ensureDeleted(service: Service): Promise<void> {
-    for (const pool of this.#pools.values()) pool.release(holderOf(service));
-    this.#checkedAddresses.delete(holderOf(service));
+    for (const pool of this.#pools.values()) pool.release(serviceIdOf(service));
+    this.#checkedAddresses.delete(serviceIdOf(service));
     return Promise.resolve();
   }
 
@@ -112,7 +112,7 @@ export class MachineLoadBalancers implements LoadBalancers {
       if (protocol !== 'TCP' && protocol !== 'UDP') continue;
       const problem = await tryPort(address, port, protocol);
       if (problem === undefined) return;
-      problems.push(explain(problem, { address, port, lowest }));
+      problems.push(describePortProblem(problem, { address, port, lowest }));
     }
     if (problems.length > 0) throw new CloudError([...new Set(problems)].join('; '));
   }
@@ -121,7 +121,7 @@ export class MachineLoadBalancers implements LoadBalancers {
 /**
  * `lowest` is the Service's lowest port. The suggested sysctl has a single value, which must cover all ports.
  */
-function explain(
+function describePortProblem(
   problem: PortProblem,
   { address, port, lowest }: { readonly address: string; readonly port: number; readonly lowest: number },
 ): string {
@@ -138,11 +138,11 @@ function allocateAddress(pool: AddressPool, service: Service): string {
   if (requestedIp !== '' && ipFamilyOf(requestedIp) === ipFamilyOf(range.split('/')[0] ?? '')) {
     if (!pool.contains(requestedIp))
       throw new CloudError(`loadBalancerIP ${requestedIp} is not one of the addresses in ${range}`);
-    if (!pool.reserve(holderOf(service), requestedIp))
+    if (!pool.reserve(serviceIdOf(service), requestedIp))
       throw new CloudError(`loadBalancerIP ${requestedIp} belongs to another Service`);
     return requestedIp;
   }
-  const address = pool.take(holderOf(service));
+  const address = pool.take(serviceIdOf(service));
   if (address === undefined)
     throw new CloudError(`all addresses in ${range} are taken; delete a Service of type LoadBalancer`);
   return address;
@@ -152,6 +152,6 @@ function publishedAddresses(service: Service): readonly string[] {
   return (service.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
 }
 
-function holderOf(service: Service): string {
+function serviceIdOf(service: Service): string {
   return service.metadata.uid ?? keyOf(service);
 }

@@ -3,14 +3,14 @@ import { attachmentName, volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import { type CallContext, isNotFound, type ReconcileResult } from '@kubelab/client';
 import { GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { CloudError } from '../provider.js';
-import { toVolumeCapability, failureMessageOf, finalizerPatch, retry, type VolumeContext } from './context.js';
+import { toVolumeCapability, failureMessageOf, buildFinalizerPatch, retry, type VolumeContext } from './context.js';
 import { volumeKind } from './kinds.js';
 
 /**
  * Records the volume handle on the VolumeAttachment, so that the disk can be detached after its
  * PersistentVolume is gone.
  */
-const diskAnnotation = 'kubelab.dev/volume-handle';
+const volumeHandleAnnotation = 'kubelab.dev/volume-handle';
 /**
  * Attachments are rechecked periodically, because after a restore they may not match the disks' real state.
  */
@@ -57,8 +57,8 @@ async function attach(
   const finalizer = finalizerOf(context.driver);
   if (!metadata.finalizers?.includes(finalizer)) {
     const metadataPatch = {
-      ...finalizerPatch(attachment, finalizer, true),
-      annotations: { [diskAnnotation]: volumeId },
+      ...buildFinalizerPatch(attachment, finalizer, true),
+      annotations: { [volumeHandleAnnotation]: volumeId },
     };
     await context.client
       .for(volumeAttachmentKind)
@@ -84,9 +84,9 @@ async function detach(
   const { metadata, spec } = attachment;
   const finalizer = finalizerOf(context.driver);
   if (!metadata.finalizers?.includes(finalizer)) return;
-  const volumeId = metadata.annotations?.[diskAnnotation];
+  const volumeId = metadata.annotations?.[volumeHandleAnnotation];
   await context.csi.controllerUnpublishVolume({ volumeId, nodeId: spec.nodeName });
-  const patch = { metadata: finalizerPatch(attachment, finalizer, false) };
+  const patch = { metadata: buildFinalizerPatch(attachment, finalizer, false) };
   await context.client.for(volumeAttachmentKind).patch(metadata, 'merge', patch, callContext);
 }
 

@@ -43,7 +43,7 @@ export function toVolumeCapability(spec: {
  * Returns a patch of the metadata that adds or removes a finalizer. It fails with a conflict if the object
  * has changed.
  */
-export function finalizerPatch({ metadata }: KubeObject, finalizer: string, shouldBePresent: boolean) {
+export function buildFinalizerPatch({ metadata }: KubeObject, finalizer: string, shouldBePresent: boolean) {
   const otherFinalizers = (metadata.finalizers ?? []).filter((name) => name !== finalizer);
   return {
     resourceVersion: metadata.resourceVersion,

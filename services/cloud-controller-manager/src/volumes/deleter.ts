@@ -2,7 +2,7 @@ import { type PersistentVolume, provisionedByAnnotation, type VolumeAttachment }
 import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import type { CallContext, ReconcileResult } from '@kubelab/client';
 import { detachFromStaleNodes } from './attacher.js';
-import { failureMessageOf, finalizerPatch, recorderFor, retry, type VolumeContext } from './context.js';
+import { failureMessageOf, buildFinalizerPatch, recorderFor, retry, type VolumeContext } from './context.js';
 import { volumeKind } from './kinds.js';
 
 /** Ensures that the disk is deleted even if the PV is deleted before its PVC (KEP-2644). */
@@ -24,17 +24,17 @@ export async function reclaim(
     await client.patch(
       { name },
       'merge',
-      { metadata: finalizerPatch(volume, deletionFinalizer, shouldBePresent) },
+      { metadata: buildFinalizerPatch(volume, deletionFinalizer, shouldBePresent) },
       callContext,
     );
   };
   const isDeleted = deletionTimestamp !== undefined;
-  const deletesDisk = spec.persistentVolumeReclaimPolicy === 'Delete';
+  const hasDeletePolicy = spec.persistentVolumeReclaimPolicy === 'Delete';
   // The disk is deleted only if the PV is Released, or is terminating and has no claim. Otherwise, only the
   // finalizer is updated to match the reclaim policy.
-  if (!deletesDisk || (status?.phase !== 'Released' && !(isDeleted && spec.claimRef === undefined))) {
+  if (!hasDeletePolicy || (status?.phase !== 'Released' && !(isDeleted && spec.claimRef === undefined))) {
     // A finalizer cannot be added to a terminating object.
-    if (!deletesDisk || !isDeleted) await setFinalizer(deletesDisk);
+    if (!hasDeletePolicy || !isDeleted) await setFinalizer(hasDeletePolicy);
     return undefined;
   }
   const attachments = context.informer<VolumeAttachment>(volumeAttachmentKind).list();

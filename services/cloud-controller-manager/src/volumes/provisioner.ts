@@ -22,8 +22,8 @@ export async function provision(
 ): Promise<ReconcileResult | undefined> {
   const { metadata, spec = {} } = claim;
   const name = `pvc-${metadata.uid}`;
-  const exists = context.informer<PersistentVolume>(volumeKind).get(name) !== undefined;
-  if (exists || spec.volumeName || provisionerOf(claim) !== context.driver) return undefined;
+  const volumeExists = context.informer<PersistentVolume>(volumeKind).get(name) !== undefined;
+  if (volumeExists || spec.volumeName || provisionerOf(claim) !== context.driver) return undefined;
   const className =
     metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec.storageClassName;
   const storageClass = context.informer<StorageClass>(storageClassKind).get(className ?? '');

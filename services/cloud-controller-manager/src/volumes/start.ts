@@ -41,20 +41,20 @@ export async function startVolumeControllers(
     signal: cloudContext.stopping,
   });
   const context = { ...cloudContext, driver, csi };
-  const follow = <T extends KubeObject>(
+  const enqueueChanges = <T extends KubeObject>(
     kind: string,
     informer: Informer<T>,
     isManaged: (object: T) => boolean,
   ) =>
-    informer.handle({
+    informer.addHandlers({
       changed: (object, _old, trace) => isManaged(object) && queue.add(`${kind} ${keyOf(object)}`, trace),
     });
   const volumeOf = ({ spec }: PersistentVolumeClaim) => volumes.get(spec?.volumeName ?? '');
-  follow('claim', claims, (claim) => (volumeOf(claim)?.spec?.csi?.driver ?? provisionerOf(claim)) === driver);
-  follow('volume', volumes, ({ spec }) => spec?.csi?.driver === driver);
-  follow('attachment', attachments, ({ spec }) => spec.attacher === driver);
+  enqueueChanges('claim', claims, (claim) => (volumeOf(claim)?.spec?.csi?.driver ?? provisionerOf(claim)) === driver);
+  enqueueChanges('volume', volumes, ({ spec }) => spec?.csi?.driver === driver);
+  enqueueChanges('attachment', attachments, ({ spec }) => spec.attacher === driver);
   // A released PV can be reclaimed only after its attachments are gone.
-  attachments.handle({
+  attachments.addHandlers({
     deleted: ({ spec }, trace) => queue.add(`volume ${spec.source.persistentVolumeName}`, trace),
   });
   return async (key, callContext) => {

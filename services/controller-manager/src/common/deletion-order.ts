@@ -19,7 +19,7 @@ function sidecarStatuses({ spec, status }: Pod): ContainerStatus[] | undefined {
  * pods that are unscheduled, are not running, are not ready, have lower values from `costsOf`, became ready
  * more recently, have restarted more often, or are newer.
  */
-export function deletionOrder(pods: readonly Pod[], costsOf: (pod: Pod) => number[] = () => []): Pod[] {
+export function sortForDeletion(pods: readonly Pod[], costsOf: (pod: Pod) => number[] = () => []): Pod[] {
   const rankOf = (pod: Pod): number[] => [
     (pod.spec?.nodeName ?? '') === '' ? 0 : 1,
     phases.indexOf(pod.status?.phase ?? 'Pending'),

@@ -4,7 +4,7 @@ import type { ControllerContext } from '../controller.js';
 import { ignoringNotFound } from './claim.js';
 
 /** Sets the condition DisruptionTarget, then deletes the pod. Returns false if the pod no longer exists. */
-export async function disrupt(
+export async function deleteDisruptedPod(
   { client, world }: ControllerContext,
   pod: Pod,
   cause: { readonly reason: string; readonly message: string },

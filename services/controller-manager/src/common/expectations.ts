@@ -2,7 +2,7 @@
  * If the expected events do not arrive within this time, the owner is reconciled again. client-go waits five
  * minutes; here the watch is local and fast.
  */
-const expectationMs = 30_000;
+const expectationTimeoutMs = 30_000;
 
 /**
  * Creations and deletions that the watch has not confirmed yet (client-go's ControllerExpectations). Until
@@ -24,7 +24,7 @@ export class Expectations {
     if (expectation !== undefined) expectation.creations -= 1;
   }
 
-  deleted(ownerKey: string, uid: string): void {
+  deletionObserved(ownerKey: string, uid: string): void {
     this.#expectationsByOwner.get(ownerKey)?.deletions.delete(uid);
   }
 
@@ -35,7 +35,7 @@ export class Expectations {
   waitMs(ownerKey: string, nowMs: number): number {
     const expectation = this.#expectationsByOwner.get(ownerKey);
     if (expectation === undefined || (expectation.creations <= 0 && expectation.deletions.size === 0)) return 0;
-    return Math.max(0, expectation.atMs + expectationMs - nowMs);
+    return Math.max(0, expectation.atMs + expectationTimeoutMs - nowMs);
   }
 
   forget(ownerKey: string): void {

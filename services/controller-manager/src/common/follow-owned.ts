@@ -30,21 +30,21 @@ export function ownerKeys<T extends KubeObject>(
  * Watches the objects of `kind`. When an object changes, enqueues its current and previous owner, or the
  * owners that may adopt it.
  */
-export function followOwned<T extends KubeObject>(
+export function watchOwned<T extends KubeObject>(
   context: ControllerContext,
   ownerType: OwnerType<T>,
   kind: KindInfo,
   queue: WorkQueue,
 ): void {
   const informer = context.informer<T>(ownerType.kind);
-  const enqueue = (object: KubeObject, trace: CallContext['trace']) => {
+  const enqueueOwners = (object: KubeObject, trace: CallContext['trace']) => {
     for (const key of ownerKeys(informer, ownerType, object)) queue.add(key, trace);
   };
-  context.informer(kind).handle({
+  context.informer(kind).addHandlers({
     changed: (object, oldObject, trace) => {
-      enqueue(object, trace);
-      if (oldObject !== undefined && controllerOf(oldObject)?.uid !== controllerOf(object)?.uid) enqueue(oldObject, trace);
+      enqueueOwners(object, trace);
+      if (oldObject !== undefined && controllerOf(oldObject)?.uid !== controllerOf(object)?.uid) enqueueOwners(oldObject, trace);
     },
-    deleted: enqueue,
+    deleted: enqueueOwners,
   });
 }

@@ -17,7 +17,7 @@ const podsPerMs = 50;
  * Watches pods for a workload controller. When a pod changes, enqueues its current and previous owner, or the
  * owners that may adopt it. Also records observed creations and deletions in `expectations`.
  */
-export function followPods<T extends KubeObject>(
+export function watchOwnedPods<T extends KubeObject>(
   context: ControllerContext,
   ownerType: OwnerType<T>,
   queue: WorkQueue,
@@ -40,11 +40,11 @@ export function followPods<T extends KubeObject>(
     for (const key of ownerKeys(informer, ownerType, pod)) {
       if (eventType === 'created' && controllerOf(pod) !== undefined) expectations.creationObserved(key);
       if (eventType === 'deleted' || pod.metadata.deletionTimestamp !== undefined)
-        expectations.deleted(key, pod.metadata.uid ?? '');
+        expectations.deletionObserved(key, pod.metadata.uid ?? '');
       enqueue(key, trace);
     }
   };
-  pods.handle({
+  pods.addHandlers({
     changed: (pod, oldPod, trace) => {
       onPodEvent(pod, oldPod === undefined ? 'created' : 'changed', trace);
       const previousOwner = oldPod === undefined ? undefined : controllerOf(oldPod);

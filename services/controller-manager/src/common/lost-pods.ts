@@ -51,7 +51,7 @@ export class LostPods {
 
   constructor(context: ControllerContext, pods: Informer<Pod>) {
     this.#context = context;
-    pods.handle({
+    pods.addHandlers({
       changed: (pod, oldPod) => {
         if (!isActive(pod) && (oldPod === undefined || isActive(oldPod))) this.#recordLoss(pod, oldPod === undefined);
         if (

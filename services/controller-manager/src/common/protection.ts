@@ -27,7 +27,7 @@ export function protect<T extends KubeObject>(
   // True if a live object lacks the finalizer, or a terminating object still has it.
   const needsWork = (object: T) =>
     isDeleted(object) === (object.metadata.finalizers ?? []).includes(finalizer);
-  objects.handle({ changed: (object, _old, trace) => needsWork(object) && queue.add(keyOf(object), trace) });
+  objects.addHandlers({ changed: (object, _old, trace) => needsWork(object) && queue.add(keyOf(object), trace) });
   return async (key, callContext) => {
     const object = objects.get(key);
     if (object === undefined || !needsWork(object)) return undefined;

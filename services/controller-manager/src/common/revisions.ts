@@ -26,7 +26,7 @@ export interface RevisionOwner extends KubeObject {
 }
 
 /** Returns the patch that `kubectl rollout undo` applies to the owner in order to restore the template. */
-function dataOf(owner: RevisionOwner): unknown {
+function revisionDataOf(owner: RevisionOwner): unknown {
   return { spec: { template: { ...owner.spec?.template, $patch: 'replace' } } };
 }
 
@@ -82,20 +82,20 @@ export async function syncRevisions(
 ): Promise<Revisions> {
   const existingRevisions = await ownedRevisions(context, owner, ownerKind, callContext);
   const client = context.client.for<ControllerRevision>(controllerRevisionKind);
-  const data = dataOf(owner);
-  const highest = existingRevisions.at(-1)?.revision ?? 0;
+  const data = revisionDataOf(owner);
+  const highestNumber = existingRevisions.at(-1)?.revision ?? 0;
   let collisionCount = owner.status?.collisionCount ?? 0;
-  const equal = existingRevisions.filter((revision) => isSameTemplate(templateOf(revision), owner.spec?.template)).at(-1);
-  if (equal !== undefined) {
-    if (equal.revision === highest) return { all: existingRevisions, update: equal, collisionCount };
-    const update = await client.update({ ...equal, revision: highest + 1 }, callContext);
+  const matchingRevision = existingRevisions.filter((revision) => isSameTemplate(templateOf(revision), owner.spec?.template)).at(-1);
+  if (matchingRevision !== undefined) {
+    if (matchingRevision.revision === highestNumber) return { all: existingRevisions, update: matchingRevision, collisionCount };
+    const update = await client.update({ ...matchingRevision, revision: highestNumber + 1 }, callContext);
     const otherRevisions = existingRevisions.filter((revision) => revision.metadata.uid !== update.metadata.uid);
     return { all: [...otherRevisions, update], update, collisionCount };
   }
   for (;;) {
     const createdRevision = await createRevision(
       context,
-      { owner, ownerKind, data, collisionCount, revision: highest + 1 },
+      { owner, ownerKind, data, collisionCount, revision: highestNumber + 1 },
       callContext,
     );
     if (createdRevision !== undefined) return { all: [...existingRevisions, createdRevision], update: createdRevision, collisionCount };
@@ -153,8 +153,8 @@ export async function truncateHistory(
   { unused, counted }: { readonly unused: readonly ControllerRevision[]; readonly counted: number },
   callContext: CallContext,
 ): Promise<void> {
-  const excess = unused.slice(0, Math.max(0, counted - (owner.spec?.revisionHistoryLimit ?? 10)));
-  for (const { metadata } of excess) {
+  const excessRevisions = unused.slice(0, Math.max(0, counted - (owner.spec?.revisionHistoryLimit ?? 10)));
+  for (const { metadata } of excessRevisions) {
     const { namespace, name, uid } = metadata;
     const client = context.client.for(controllerRevisionKind);
     await ignoringNotFound(client.delete({ namespace, name }, { preconditions: { uid } }, callContext));

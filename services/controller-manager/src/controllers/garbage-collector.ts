@@ -11,7 +11,7 @@ import {
 import type { CallContext, WorkQueue } from '@kubelab/client';
 import { ignoringNotFound } from '../common/claim.js';
 import type { Controller, ControllerContext } from '../controller.js';
-import { findCustomKind, followCustomKinds } from '../custom-kinds.js';
+import { findCustomKind, watchCustomKinds } from '../custom-kinds.js';
 
 const foreground = 'foregroundDeletion';
 const orphan = 'orphan';
@@ -45,16 +45,16 @@ export const garbageCollector: Controller = {
   name: 'garbage-collector',
   workers: 2,
   start: (context, queue) => {
-    const graph = new Graph(context, queue);
-    for (const kind of collectedKinds) if (servesKind(context.world, kind)) graph.follow(kind);
-    followCustomKinds(context, {
+    const graph = new OwnerGraph(context, queue);
+    for (const kind of collectedKinds) if (servesKind(context.world, kind)) graph.watchKind(kind);
+    watchCustomKinds(context, {
       added: (kind) => {
-        graph.follow(kind);
+        graph.watchKind(kind);
         graph.revisitDependentsOf(kind);
       },
       went: (kind) => {
         context.release(kind);
-        graph.forget(kind);
+        graph.removeKind(kind);
       },
     });
     return async (uid, callContext) => {
@@ -69,16 +69,16 @@ export const garbageCollector: Controller = {
 };
 
 /** The graph of owners and dependents, based on the informers. */
-class Graph {
+class OwnerGraph {
   readonly #context: ControllerContext;
   readonly #queue: WorkQueue;
   readonly #nodesByUid = new Map<string, GraphNode>();
-  readonly #dependents = new Map<string, Set<string>>();
+  readonly #dependentsByOwner = new Map<string, Set<string>>();
   /**
    * The kinds of deleted objects that still have dependents. A custom kind may be removed together with its
    * objects.
    */
-  readonly #deleted = new Map<string, KindInfo>();
+  readonly #deletedOwnerKinds = new Map<string, KindInfo>();
 
   constructor(context: ControllerContext, queue: WorkQueue) {
     this.#context = context;
@@ -90,13 +90,13 @@ class Graph {
   }
 
   dependents(uid: string): GraphNode[] {
-    return [...(this.#dependents.get(uid) ?? [])].flatMap(
+    return [...(this.#dependentsByOwner.get(uid) ?? [])].flatMap(
       (dependentUid) => this.#nodesByUid.get(dependentUid) ?? [],
     );
   }
 
   kindOfDeleted(uid: string): KindInfo | undefined {
-    return this.#deleted.get(uid);
+    return this.#deletedOwnerKinds.get(uid);
   }
 
   /**
@@ -108,27 +108,27 @@ class Graph {
       if (ownersOf(object).some((owner) => owner.kind === kind)) this.#queue.add(uid);
   }
 
-  follow(kind: KindInfo): void {
+  watchKind(kind: KindInfo): void {
     const queue = this.#queue;
-    this.#context.informer<KubeObject>(kind).handle({
+    this.#context.informer<KubeObject>(kind).addHandlers({
       changed: (object, oldObject, trace) => {
         const uid = object.metadata.uid ?? '';
         this.#nodesByUid.set(uid, { kind, object });
         const hasSameOwners = oldObject !== undefined && deepEqual(ownersOf(oldObject), ownersOf(object));
         if (oldObject !== undefined && !hasSameOwners) this.#unlink(oldObject, trace);
         for (const owner of ownersOf(object))
-          this.#dependents.set(owner.uid, (this.#dependents.get(owner.uid) ?? new Set()).add(uid));
+          this.#dependentsByOwner.set(owner.uid, (this.#dependentsByOwner.get(owner.uid) ?? new Set()).add(uid));
         if ((ownersOf(object).length > 0 && !hasSameOwners) || isBeingDeleted(object)) queue.add(uid, trace);
         // From now on the object waits for its dependents, so they must be deleted.
         if (waitsForDependents(object) && (oldObject === undefined || !waitsForDependents(oldObject)))
-          for (const dependent of this.#dependents.get(uid) ?? []) queue.add(dependent, trace);
+          for (const dependent of this.#dependentsByOwner.get(uid) ?? []) queue.add(dependent, trace);
       },
       deleted: (object, trace) => {
         const uid = object.metadata.uid ?? '';
         this.#nodesByUid.delete(uid);
         this.#unlink(object, trace);
-        if (this.#dependents.has(uid)) this.#deleted.set(uid, kind);
-        for (const dependent of this.#dependents.get(uid) ?? []) queue.add(dependent, trace);
+        if (this.#dependentsByOwner.has(uid)) this.#deletedOwnerKinds.set(uid, kind);
+        for (const dependent of this.#dependentsByOwner.get(uid) ?? []) queue.add(dependent, trace);
       },
     });
   }
@@ -136,23 +136,23 @@ class Graph {
   /** Removes the object from its owners' dependents. An owner that waited for it may now be deleted. */
   #unlink(object: KubeObject, trace: CallContext['trace']): void {
     for (const owner of ownersOf(object)) {
-      const siblings = this.#dependents.get(owner.uid);
+      const siblings = this.#dependentsByOwner.get(owner.uid);
       siblings?.delete(object.metadata.uid ?? '');
       if (siblings?.size === 0) {
-        this.#dependents.delete(owner.uid);
-        this.#deleted.delete(owner.uid);
+        this.#dependentsByOwner.delete(owner.uid);
+        this.#deletedOwnerKinds.delete(owner.uid);
       }
       this.#queue.add(owner.uid, trace);
     }
   }
 
   /** Removes the objects of a custom kind that is no longer served. */
-  forget(kind: KindInfo): void {
+  removeKind(kind: KindInfo): void {
     for (const [uid, node] of this.#nodesByUid) {
       if (node.kind !== kind) continue;
       this.#nodesByUid.delete(uid);
       this.#unlink(node.object, undefined);
-      for (const dependent of this.#dependents.get(uid) ?? []) this.#queue.add(dependent);
+      for (const dependent of this.#dependentsByOwner.get(uid) ?? []) this.#queue.add(dependent);
     }
   }
 }
@@ -187,7 +187,7 @@ async function processFinalizers(
  */
 async function collectIfUnowned(
   context: ControllerContext,
-  graph: Graph,
+  graph: OwnerGraph,
   node: GraphNode,
   callContext: CallContext,
 ): Promise<void> {
@@ -220,7 +220,7 @@ function propagationPolicyOf(object: KubeObject): string {
 
 async function ownerStateOf(
   context: ControllerContext,
-  graph: Graph,
+  graph: OwnerGraph,
   { kind, object }: GraphNode,
   owner: OwnerReference,
   callContext: CallContext,

@@ -16,7 +16,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, isNotFound, keyOf } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../controller.js';
-import { followCustomKinds } from '../custom-kinds.js';
+import { watchCustomKinds } from '../custom-kinds.js';
 
 /** Several deletions within this time cause a single recount. */
 const settleMs = 100;
@@ -62,7 +62,7 @@ export const resourceQuotaController: Controller = {
     const recountFor = (kind: KindInfo) => {
       for (const quota of quotas.list()) if (limitsKind(quota, kind)) queue.add(keyOf(quota));
     };
-    followCustomKinds(context, {
+    watchCustomKinds(context, {
       added: (kind) => {
         served.add(kind);
         recountFor(kind);
@@ -72,7 +72,7 @@ export const resourceQuotaController: Controller = {
         context.release(kind);
       },
     });
-    quotas.handle({
+    quotas.addHandlers({
       changed: (quota, old, trace) => {
         // Count each quota when it is first seen: objects may have been deleted while no controller ran.
         if (old === undefined || !deepEqual(quota.spec?.hard ?? {}, quota.status?.hard ?? {}))
@@ -96,13 +96,13 @@ function follower(
   context: ControllerContext,
   onUsageChange: (namespace: string, kind: KindInfo) => void,
 ): (kind: KindInfo) => void {
-  const followed = new WeakSet<KindInfo>();
+  const watchedKinds = new WeakSet<KindInfo>();
   return (kind) => {
-    if (followed.has(kind)) return;
-    followed.add(kind);
+    if (watchedKinds.has(kind)) return;
+    watchedKinds.add(kind);
     const namespaceOf = (object: KubeObject) => object.metadata.namespace ?? '';
     const usageAndScopesOf = (object: KubeObject) => [quotaUsage(kind, object), mutableScopeFields(kind, object)];
-    context.informer<KubeObject>(kind).handle({
+    context.informer<KubeObject>(kind).addHandlers({
       changed: (object, old) => {
         if (old !== undefined && !deepEqual(usageAndScopesOf(object), usageAndScopesOf(old)))
           onUsageChange(namespaceOf(object), kind);

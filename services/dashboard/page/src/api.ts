@@ -97,10 +97,10 @@ export async function request(path: string, options: RequestOptions = {}): Promi
     ...(signal === undefined ? {} : { signal }),
   });
   if (response.ok) return response;
-  throw await errorOf(response);
+  throw await readApiError(response);
 }
 
-async function errorOf(response: Response): Promise<ApiError> {
+async function readApiError(response: Response): Promise<ApiError> {
   const text = await response.text();
   try {
     const { message, reason, code }: { message?: unknown; reason?: unknown; code?: unknown } =
@@ -173,7 +173,7 @@ export interface ExecHandlers {
   readonly onClose: (message: string, code: number | null) => void;
 }
 
-export interface Exec {
+export interface ExecSession {
   write(text: string): void;
   resize(columns: number, rows: number): void;
   close(): void;
@@ -187,7 +187,7 @@ export function exec(
   path: string,
   options: { readonly container?: string; readonly command: readonly string[]; readonly terminal: boolean },
   handlers: ExecHandlers,
-): Exec {
+): ExecSession {
   const query = new URLSearchParams({
     stdin: 'true',
     stdout: 'true',
@@ -203,7 +203,7 @@ export function exec(
     for (const frame of typedAhead.splice(0)) socket.send(frame);
   });
   const encoder = new TextEncoder();
-  let exit: { message: string; code: number | null } | undefined;
+  let exitStatus: { message: string; code: number | null } | undefined;
   const send = (channel: number, data: Uint8Array) => {
     const frame = new Uint8Array(data.length + 1);
     frame[0] = channel;
@@ -219,10 +219,10 @@ export function exec(
     const channel = bytes[0];
     const payload = bytes.subarray(1);
     if (channel === 1 || channel === 2) handlers.output(payload, channel);
-    else if (channel === 3) exit = exitOf(new TextDecoder().decode(payload));
+    else if (channel === 3) exitStatus = parseExitStatus(new TextDecoder().decode(payload));
   });
   socket.addEventListener('close', ({ reason }) => {
-    const { message, code } = exit ?? {
+    const { message, code } = exitStatus ?? {
       message: reason === '' ? 'the connection ended' : reason,
       code: null,
     };
@@ -235,7 +235,7 @@ export function exec(
   };
 }
 
-function exitOf(text: string): { message: string; code: number | null } {
+function parseExitStatus(text: string): { message: string; code: number | null } {
   const status: {
     status?: string;
     message?: string;
@@ -263,7 +263,7 @@ export async function callComponent<T>(component: string, method: string, head: 
  * Opens an RPC stream to a component, with `head` as the parameters. `closed` is called when the stream ends,
  * with an error message or undefined. The returned function ends the stream.
  */
-export function follow<T>(
+export function followStream<T>(
   component: string,
   method: string,
   head: object,
@@ -289,10 +289,10 @@ export function follow<T>(
 
 /** Creates a trace that every component records. It can be viewed at `#/traces/ID`. */
 export function sampledTraceparent(): { readonly traceparent: string; readonly traceId: string } {
-  const hex = (byteCount: number) =>
+  const randomHex = (byteCount: number) =>
     Array.from(crypto.getRandomValues(new Uint8Array(byteCount)), (byte) =>
       byte.toString(16).padStart(2, '0'),
     ).join('');
-  const traceId = hex(16);
-  return { traceId, traceparent: `00-${traceId}-${hex(8)}-01` };
+  const traceId = randomHex(16);
+  return { traceId, traceparent: `00-${traceId}-${randomHex(8)}-01` };
 }

@@ -12,7 +12,7 @@ import './live/raft/history.js';
 import { ClusterBanner } from './live/cluster-banner.js';
 import { followApiHealth } from './objects/api-health.js';
 import { ObjectsBanner } from './objects/objects-banner.js';
-import { go, route } from './router.js';
+import { navigate, route } from './router.js';
 import { session, sessionError } from './session.js';
 import { setTheme, type Theme, theme } from './theme.js';
 import { Icon } from './ui/icon.js';
@@ -20,7 +20,7 @@ import { Notice } from './ui/notice.js';
 import type { MenuEntry, View } from './view.js';
 import { menu, viewOf } from './views.js';
 
-const guide: Lazy = { title: 'The guide', load: () => import('./learn/guide.js') };
+const lazyGuide: Lazy = { title: 'The guide', load: () => import('./learn/guide.js') };
 const startup: Lazy = { title: 'The cluster', load: () => import('./workbench/startup.js') };
 const workbench: Lazy = { title: 'The terminal', load: () => import('./workbench/workbench.js') };
 
@@ -36,7 +36,7 @@ export function App() {
   useEffect(() => {
     if (tab.value === undefined) return;
     preloadView(workbench);
-    if (location.hash === '') go(hasOnlyCustomMaterial ? '#/exercises' : '#/start', { replace: true });
+    if (location.hash === '') navigate(hasOnlyCustomMaterial ? '#/exercises' : '#/start', { replace: true });
   }, []);
   useEffect(() => {
     if (session.value?.operator === true) startLive();
@@ -54,7 +54,7 @@ export function App() {
       <Navigation />
       {isGuided ? (
         <aside class="guide" aria-label="Guide">
-          <LazyView view={guide} />
+          <LazyView view={lazyGuide} />
         </aside>
       ) : null}
       {isClusterUnavailable.value ? (

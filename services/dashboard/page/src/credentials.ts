@@ -27,10 +27,10 @@ export function openServerSocket(path: string, protocols: readonly string[] = []
   const token = localStorage.getItem(storageKey);
   // Without a session, a client certificate may be sufficient.
   if (token === null) return new WebSocket(url, [...protocols]);
-  const encoded = btoa(token).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  const encodedToken = btoa(token).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
   return new WebSocket(url, [
     ...(protocols.length === 0 ? [pageProtocol] : protocols),
-    `${bearerProtocolPrefix}${encoded}`,
+    `${bearerProtocolPrefix}${encodedToken}`,
   ]);
 }
 
@@ -39,6 +39,6 @@ export function storeSession(session: string): void {
 }
 
 /** Removes the session of a rejected request, unless another tab has signed in since then. */
-export function forget(rejectedHeaders: { readonly authorization?: string }): void {
+export function clearSession(rejectedHeaders: { readonly authorization?: string }): void {
   if (rejectedHeaders.authorization === authorizationHeader().authorization) localStorage.removeItem(storageKey);
 }

@@ -29,11 +29,11 @@ export function preloadView(view: Lazy | undefined): void {
 /** Shows a view, which is loaded on first use. */
 export function LazyView({ view }: { readonly view: Lazy }) {
   const currentComponent = useSignal(loaded.get(view));
-  const error = useSignal('');
+  const errorMessage = useSignal('');
   useEffect(() => {
     let isCancelled = false;
     currentComponent.value = loaded.get(view);
-    error.value = '';
+    errorMessage.value = '';
     if (currentComponent.value !== undefined) return;
     load(view).then(
       ({ default: component }) => {
@@ -41,17 +41,17 @@ export function LazyView({ view }: { readonly view: Lazy }) {
         if (!isCancelled) currentComponent.value = component;
       },
       (failure: unknown) => {
-        if (!isCancelled) error.value = messageOf(failure);
+        if (!isCancelled) errorMessage.value = messageOf(failure);
       },
     );
     return () => {
       isCancelled = true;
     };
   }, [view]);
-  if (error.value !== '')
+  if (errorMessage.value !== '')
     return (
       <Notice tone="bad" title={`${view.title} could not be loaded`}>
-        {error.value}. Reload the page to try again.
+        {errorMessage.value}. Reload the page to try again.
       </Notice>
     );
   const Component = loaded.get(view) ?? currentComponent.value;

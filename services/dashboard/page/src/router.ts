@@ -31,7 +31,7 @@ export function link(prefix: string, ...parts: readonly string[]): string {
   return `#${[prefix.replace(/\/$/, ''), ...parts.map(encodeURIComponent)].join('/')}`;
 }
 
-export function go(target: string, options: { readonly replace?: boolean } = {}): void {
+export function navigate(target: string, options: { readonly replace?: boolean } = {}): void {
   if (options.replace === true) location.replace(target);
   else location.hash = target;
 }

@@ -1,4 +1,4 @@
-const delayMs = 1_000;
+const reloadDelayMs = 1_000;
 
 /**
  * Reloads the page once if a script or a style fails to load before the user has done anything. Browsers
@@ -14,7 +14,7 @@ export function reloadAfterFailedLoad(): void {
   };
   for (const type of ['pointerdown', 'keydown'])
     addEventListener(type, onInteraction, { once: true, capture: true });
-  addEventListener('vite:preloadError', () => setTimeout(() => hasInteracted || location.reload(), delayMs), {
+  addEventListener('vite:preloadError', () => setTimeout(() => hasInteracted || location.reload(), reloadDelayMs), {
     once: true,
   });
 }

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import { ApiError, json } from './api.js';
-import { authorizationHeader, forget, storeSession } from './credentials.js';
+import { authorizationHeader, clearSession, storeSession } from './credentials.js';
 
 export interface Session {
   readonly user: string;
@@ -26,7 +26,7 @@ export async function loadSession(): Promise<void> {
   } catch (error) {
     if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
     const isUnauthenticated = error instanceof ApiError && error.code === 401;
-    if (isUnauthenticated) forget(sentAuthorization);
+    if (isUnauthenticated) clearSession(sentAuthorization);
     session.value = null;
     sessionError.value = isUnauthenticated ? linkError : error.message;
   }

@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 export type Theme = 'system' | 'light' | 'dark';
 
 const storageKey = 'kubelab-theme';
-const dark = matchMedia('(prefers-color-scheme: dark)');
+const prefersDark = matchMedia('(prefers-color-scheme: dark)');
 
 function stored(): Theme {
   const value = localStorage.getItem(storageKey);
@@ -16,11 +16,11 @@ export const effectiveTheme = signal<'light' | 'dark'>('light');
 
 export function startTheme(): void {
   const applyTheme = () => {
-    const resolvedTheme = theme.value === 'system' ? (dark.matches ? 'dark' : 'light') : theme.value;
+    const resolvedTheme = theme.value === 'system' ? (prefersDark.matches ? 'dark' : 'light') : theme.value;
     document.documentElement.dataset.theme = resolvedTheme;
     effectiveTheme.value = resolvedTheme;
   };
-  dark.addEventListener('change', applyTheme);
+  prefersDark.addEventListener('change', applyTheme);
   theme.subscribe(applyTheme);
 }
 

@@ -22,7 +22,7 @@ export async function storeDifferences(
     namespace,
   }: { readonly from: number; readonly to: number; readonly namespace: string | undefined },
 ): Promise<Difference[]> {
-  return differences(await revisionsOf(store, from, namespace), await revisionsOf(store, to, namespace));
+  return diffRevisions(await revisionsOf(store, from, namespace), await revisionsOf(store, to, namespace));
 }
 
 type ObjectRevisions = ReadonlyMap<string, { readonly location: ObjectLocation; readonly modRevision: number }>;
@@ -58,7 +58,7 @@ async function revisionsOf(
   throw new StoreError('requestTooLarge', `more than ${keysMax} objects: choose a namespace or an object`);
 }
 
-function differences(before: ObjectRevisions, after: ObjectRevisions): Difference[] {
+function diffRevisions(before: ObjectRevisions, after: ObjectRevisions): Difference[] {
   const out: Difference[] = [];
   for (const [key, { location, modRevision }] of after) {
     const previousEntry = before.get(key);

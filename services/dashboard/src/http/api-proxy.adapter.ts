@@ -234,7 +234,7 @@ class UpstreamPool {
     upgrade?: string,
   ): ClientRequest {
     const { tls } = this.#options;
-    const headers = { ...headersFor(request, visitor), ...(accept === undefined ? {} : { accept }) };
+    const headers = { ...buildUpstreamHeaders(request, visitor), ...(accept === undefined ? {} : { accept }) };
     const { caPem: ca, certPem: cert, keyPem: key } = tls;
     const commonOptions = { ...address, method: request.method, path };
     const upgrading = { ...headers, connection: 'Upgrade', upgrade };
@@ -299,12 +299,12 @@ function watchDial(upstream: ClientRequest): { connected: boolean } {
   return dial;
 }
 
-function headersFor(request: IncomingMessage, visitor: OutgoingHttpHeaders): OutgoingHttpHeaders {
-  const forwarded = Object.entries(request.headers).filter(
+function buildUpstreamHeaders(request: IncomingMessage, visitor: OutgoingHttpHeaders): OutgoingHttpHeaders {
+  const forwardedHeaders = Object.entries(request.headers).filter(
     ([name]) => !droppedRequestHeaders.has(name) && !name.startsWith('impersonate-'),
   );
   return {
-    ...Object.fromEntries(forwarded),
+    ...Object.fromEntries(forwardedHeaders),
     ...(request.headers['content-length'] === undefined
       ? {}
       : { 'content-length': request.headers['content-length'] }),

@@ -1,4 +1,4 @@
-import { headerValue, type Identity, survivesHeader } from '@kubelab/world';
+import { encodeHeaderValue, type Identity, survivesHeader } from '@kubelab/world';
 
 /**
  * Returns the Impersonate-User and Impersonate-Group headers for an identity. Each group gets a separate
@@ -11,7 +11,7 @@ export function impersonationHeaders({
 }: Identity): Record<string, string | string[]> | undefined {
   if (![commonName, ...organizations].every(survivesHeader)) return undefined;
   return {
-    'impersonate-user': headerValue(commonName),
-    ...(organizations.length === 0 ? {} : { 'impersonate-group': organizations.map(headerValue) }),
+    'impersonate-user': encodeHeaderValue(commonName),
+    ...(organizations.length === 0 ? {} : { 'impersonate-group': organizations.map(encodeHeaderValue) }),
   };
 }

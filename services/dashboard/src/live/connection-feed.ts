@@ -39,9 +39,9 @@ export class ConnectionFeed {
 
   /** Returns the connections assembled since the last call, up to the limits of `RecentConnections`. */
   take(): Connection[] {
-    const fresh = new RecentConnections();
+    const batch = new RecentConnections();
     for (const { connection } of this.#joiner.take(this.#clock.monotonicMs()))
-      if (isApplicationTraffic(connection)) for (const list of [fresh, this.recent]) list.add(connection);
-    return fresh.all();
+      if (isApplicationTraffic(connection)) for (const list of [batch, this.recent]) list.add(connection);
+    return batch.all();
   }
 }

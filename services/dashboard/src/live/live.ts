@@ -52,7 +52,7 @@ export function createLiveData(
   });
   return {
     states: () => polls.states(),
-    freshStates: () => polls.fresh(),
+    freshStates: () => polls.freshStates(),
     used: () => polls.used(),
     join: () => viewers.join(),
     joinApiHealth: () => apiMonitor.join(),

@@ -42,9 +42,9 @@ export class MessageFeed {
     this.#listener = listener;
     this.#runController = new AbortController();
     const { signal } = this.#runController;
-    for (const name of this.#clients.names) void this.#follow(name, signal);
+    for (const name of this.#clients.names) void this.#streamMessages(name, signal);
     const stopFollowing = this.#clients.onConnection((name, change) => {
-      if (change === 'added') void this.#follow(name, signal);
+      if (change === 'added') void this.#streamMessages(name, signal);
     });
     signal.addEventListener('abort', stopFollowing, { once: true });
   }
@@ -82,7 +82,7 @@ export class MessageFeed {
     this.#listener = () => {};
   }
 
-  async #follow(name: string, signal: AbortSignal): Promise<void> {
+  async #streamMessages(name: string, signal: AbortSignal): Promise<void> {
     const { timers } = this.#context.world;
     const client = this.#clients.client(name);
     if (client === undefined) return;

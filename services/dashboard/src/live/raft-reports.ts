@@ -51,18 +51,18 @@ export class RaftReports {
     await this.#query(respondingNames);
     // Also check the connection, which closes as soon as a member is killed. The outage is then reported
     // before the new leader is.
-    const disconnected = configuredMembers
+    const disconnectedNames = configuredMembers
       .map(({ name }) => name)
       .filter((name) => !respondingNames.includes(name) || this.#clients.client(name)?.connected === false);
     for (const name of this.#latest.keys())
-      if (disconnected.includes(name) || !respondingNames.includes(name)) this.#latest.delete(name);
+      if (disconnectedNames.includes(name) || !respondingNames.includes(name)) this.#latest.delete(name);
     await this.#query(this.#outdatedLeaders());
     this.#skippedRounds = this.#outdatedLeaders().length === 0 ? 0 : this.#skippedRounds + 1;
     if (this.#skippedRounds > 0 && this.#skippedRounds <= skippedRoundsMax) return;
     const members = [...this.#latest]
       .filter(([name, status]) => this.#updateSent(name, JSON.stringify(status)))
       .map(([, status]) => status);
-    const gone = disconnected.filter((name) => this.#updateSent(name, ''));
+    const gone = disconnectedNames.filter((name) => this.#updateSent(name, ''));
     if (members.length + gone.length > 0) this.#onReport({ atMs: this.#world.clock.nowMs(), members, gone });
   }
 

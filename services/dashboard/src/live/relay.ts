@@ -23,7 +23,7 @@ export function relay(
     // Disconnect a browser that reads too slowly, because a stream with missing changes would be wrong.
     if (!send(JSON.stringify(frame))) close('the client read too slowly');
   };
-  const follow = async (head: unknown) => {
+  const forwardStream = async (head: unknown) => {
     try {
       for await (const message of clients.openStream(component, method, head, controller.signal))
         sendOrClose({ head: message.head });
@@ -45,7 +45,7 @@ export function relay(
       // Overwrite the request's `as` field with the authenticated user, because chaos-0 authorizes scenarios
       // with that identity.
       const as = visitor && { commonName: visitor.commonName, organizations: visitor.organizations };
-      void follow(as === undefined ? head : { ...propertiesOf(head), as });
+      void forwardStream(as === undefined ? head : { ...propertiesOf(head), as });
     },
     onClose: () => controller.abort(),
   };

@@ -46,7 +46,7 @@ export interface StatusPolls {
   /** Returns the last known states. Calling this counts as using the dashboard. */
   states(): readonly ComponentState[];
   /** Returns current states. Requests them if they are not being polled every second. */
-  fresh(): Promise<readonly ComponentState[]>;
+  freshStates(): Promise<readonly ComponentState[]>;
   /** Marks the dashboard as in use, which keeps the polls at once a second. */
   used(): void;
   stop(): void;
@@ -136,7 +136,7 @@ export function pollStatus(
       void used();
       return clients.names.map(stateOf);
     },
-    fresh: async () => {
+    freshStates: async () => {
       await used();
       return clients.names.map(stateOf);
     },

@@ -18,7 +18,7 @@ export class Traffic {
   #sentCounts = { edges: 0, kinds: 0 };
 
   add(record: MessageRecord): void {
-    const edge = this.#edge(record.from, record.to);
+    const edge = this.#edgeNumber(record.from, record.to);
     if (edge === undefined) return;
     const kind = this.#kind(shortKind(record.kind));
     const slot = edge * kindsMax + kind;
@@ -47,7 +47,7 @@ export class Traffic {
     };
   }
 
-  #edge(from: string, to: string): number | undefined {
+  #edgeNumber(from: string, to: string): number | undefined {
     const key = `${from}>${to}`;
     const existingNumber = this.#edgeNumbers.get(key);
     if (existingNumber !== undefined || this.#edges.length >= edgesMax) return existingNumber;

@@ -7,7 +7,7 @@ import { RaftReports } from './raft-reports.js';
 import type { SocketHandler } from './socket.adapter.js';
 import type { ComponentState } from './status-polls.js';
 
-const frameMs = 100;
+const frameIntervalMs = 100;
 const raftMs = 200;
 const statesMs = 1_000;
 /**
@@ -131,7 +131,7 @@ export class Viewers {
     void this.#raft.poll(this.#getStates());
     this.#feed.start((record) => this.#bufferMessage(record));
     this.#timers = [
-      timers.setInterval(() => this.#sendFrame(), frameMs),
+      timers.setInterval(() => this.#sendFrame(), frameIntervalMs),
       timers.setInterval(() => this.statesChanged(), statesMs),
       timers.setInterval(() => void this.#raft.poll(this.#getStates()), raftMs),
     ];

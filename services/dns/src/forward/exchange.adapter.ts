@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import type { Address, World } from '@kubelab/world';
 import { readUpstreamResponse, type UpstreamResponse } from '../wire/foreign.js';
-import { FrameDecoder, framed } from '../wire/frames.js';
+import { FrameDecoder, encodeFrame } from '../wire/frames.js';
 import type { Query } from '../wire/query.js';
 import { writeQuery } from '../wire/response.js';
 import type { Exchange, Transport } from './contract.js';
@@ -85,7 +85,7 @@ export class NetworkExchange implements Exchange {
         if (response !== undefined) finish(() => resolve(response));
         else if (transport === 'tcp') fail(new Error(`${server.host} did not answer the question`));
       });
-      const send = () => void socket.write(framed(writeQuery(id, query)));
+      const send = () => void socket.write(encodeFrame(writeQuery(id, query)));
       socket.once('connect', () => {
         if (this.#egressSocket === undefined) {
           socket.on('data', (data) => received.add(data));

@@ -16,7 +16,7 @@ export interface ForwarderOptions {
   readonly servers: () => Promise<readonly Address[]>;
 }
 
-export interface Forwarded {
+export interface ForwardResult {
   readonly answer: UpstreamResponse;
   readonly ageSeconds: number;
 }
@@ -34,7 +34,7 @@ export class Forwarder {
   }
 
   /** Rejects if no server responds. */
-  async query(query: Query, transport: Transport): Promise<Forwarded> {
+  async query(query: Query, transport: Transport): Promise<ForwardResult> {
     const key = keyOf(query);
     const cached = this.#cache.get(key, this.#options.clock.monotonicMs());
     if (cached !== undefined) return cached;

@@ -6,7 +6,7 @@ export const dnsNamespace = 'kube-system';
 const serviceName = 'kube-dns';
 
 /** The Service `kube-dns` as kubeadm makes it, but without a selector, because the servers are not pods. */
-export function dnsService(clusterIP: string): Service {
+export function buildDnsService(clusterIP: string): Service {
   const port = (name: string, protocol: string) => ({ name, port: 53, protocol, targetPort: 53 });
   return {
     apiVersion: 'v1',
@@ -30,7 +30,7 @@ export function sliceNameOf(server: string): string {
 }
 
 /** The EndpointSlice of one server. Each DNS server has a separate slice, which avoids write conflicts. */
-export function dnsSlice(server: string, { host, port }: Address, ready: boolean): EndpointSlice {
+export function buildDnsSlice(server: string, { host, port }: Address, ready: boolean): EndpointSlice {
   return {
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',

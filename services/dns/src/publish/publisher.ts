@@ -10,7 +10,7 @@ import {
 import type { Logger } from '@kubelab/telemetry';
 import { type MayChange, PerEntry } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
-import { dnsNamespace, dnsService, dnsSlice, sliceNameOf } from './objects.js';
+import { dnsNamespace, buildDnsService, buildDnsSlice, sliceNameOf } from './objects.js';
 
 const retryDelayMs = 1_000;
 /** The timeout for the last write at shutdown, when the apiservers may be stopping too. */
@@ -32,7 +32,7 @@ export interface PublisherOptions {
   readonly log: Logger;
   readonly client: Client;
   readonly services: Pick<Informer<Service>, 'get'>;
-  readonly slices: Pick<Informer<EndpointSlice>, 'get' | 'handle'>;
+  readonly slices: Pick<Informer<EndpointSlice>, 'get' | 'addHandlers'>;
   readonly name: string;
   /** The address at which the Service's clients reach this server. */
   readonly address: Address;
@@ -74,7 +74,7 @@ export class Publisher {
       if (`${metadata.namespace}/${metadata.name}` === sliceKey && this.#isReady)
         this.#enqueue(() => this.#publishOwnSlice());
     };
-    slices.handle({ changed: onSliceEvent, deleted: onSliceEvent });
+    slices.addHandlers({ changed: onSliceEvent, deleted: onSliceEvent });
     this.#peers = new PerEntry(peers, (peer, address) => this.#watch(peer, address));
   }
 
@@ -82,7 +82,7 @@ export class Publisher {
     const watched = this.#options.watch({
       to: peer,
       address,
-      ended: () => this.#enqueue(() => this.#markNotReady(peer, () => watched.confirmExited())),
+      onExit: () => this.#enqueue(() => this.#markNotReady(peer, () => watched.confirmExited())),
     });
     const checkTimer = this.#watchResponsiveness(peer, watched);
     const close = () => {
@@ -142,7 +142,7 @@ export class Publisher {
 
   async #createService(attempt = 1): Promise<void> {
     const { client, services, clusterIp, log } = this.#options;
-    const desiredService = dnsService(clusterIp);
+    const desiredService = buildDnsService(clusterIp);
     const existingService = services.get(`${dnsNamespace}/${desiredService.metadata.name}`);
     if (existingService !== undefined) return;
     try {
@@ -166,7 +166,7 @@ export class Publisher {
 
   async #publishOwnSlice(): Promise<void> {
     const { name, address } = this.#options;
-    await this.#applySlice(dnsSlice(name, address, this.#isReady));
+    await this.#applySlice(buildDnsSlice(name, address, this.#isReady));
   }
 
   async #markNotReady(peer: string, isGone: () => Promise<boolean>): Promise<void> {
@@ -174,7 +174,7 @@ export class Publisher {
     const host = peerSlice?.endpoints?.[0]?.addresses[0];
     const port = peerSlice?.ports?.[0]?.port;
     if (host === undefined || port === undefined || !(await isGone())) return;
-    await this.#applySlice(dnsSlice(peer, { host, port }, false));
+    await this.#applySlice(buildDnsSlice(peer, { host, port }, false));
   }
 
   /** Writes the slice if it differs from the desired state. */

@@ -16,7 +16,7 @@ export interface FaultEffect {
  * Combines the injected DNS faults that match a query name. Delays add up, and the first fault that overrides
  * the response wins.
  */
-export function faultEffectOf(faults: readonly DnsFault[], name: string): FaultEffect | undefined {
+export function combineFaults(faults: readonly DnsFault[], name: string): FaultEffect | undefined {
   const matching = faults.filter(
     ({ names }) => names?.some((prefix) => name === prefix || name.startsWith(`${prefix}.`)) ?? true,
   );

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { socketText } from '@kubelab/telemetry/connections';
 import type { Address, World } from '@kubelab/world';
 import type { Transport } from '../forward/contract.js';
-import { FrameDecoder, framed } from '../wire/frames.js';
+import { FrameDecoder, encodeFrame } from '../wire/frames.js';
 
 /**
  * Returns the response to a packet, or undefined for none. Never rejects. `source` is the sender's address
@@ -40,13 +40,13 @@ export interface DnsListener {
 export async function listenForQueries(
   world: World,
   { host, port }: Address,
-  handle: QueryHandler,
+  handleQuery: QueryHandler,
 ): Promise<DnsListener> {
   const sockets = new Set<Socket>();
   const accept = (socket: Socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
-    serveConnection(world, socket, handle);
+    serveConnection(world, socket, handleQuery);
   };
   const { tcp, udp } = await bindTcpAndUdp({ host, port }, accept).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EADDRINUSE') throw error;
@@ -59,7 +59,7 @@ export async function listenForQueries(
       // Ignore send errors, such as an unreachable client. They affect only this packet.
       if (response !== undefined && !isClosed) udp.send(response, port, address, () => {});
     };
-    const answer = handle(message, 'udp', socketText({ address, port }));
+    const answer = handleQuery(message, 'udp', socketText({ address, port }));
     if (answer instanceof Promise) void answer.then(reply);
     else reply(answer);
   });
@@ -124,7 +124,7 @@ function listenTcp({ host, port }: Address, accept: (socket: Socket) => void): P
   });
 }
 
-function serveConnection(world: World, socket: Socket, handle: QueryHandler): void {
+function serveConnection(world: World, socket: Socket, handleQuery: QueryHandler): void {
   const source = socketText({ address: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 });
   let pending = 0;
   let idle = world.timers.setTimeout(() => socket.destroy(), idleMs);
@@ -132,23 +132,23 @@ function serveConnection(world: World, socket: Socket, handle: QueryHandler): vo
     pending -= 1;
     if (pending < pendingMax && socket.isPaused()) socket.resume();
     if (response === undefined || socket.destroyed) return;
-    socket.write(framed(response));
+    socket.write(encodeFrame(response));
     if (socket.writableLength > unreadBytesMax) socket.destroy();
   };
-  const frames = new FrameDecoder((message) => {
+  const decoder = new FrameDecoder((message) => {
     if (socket.destroyed) return;
     idle.cancel();
     idle = world.timers.setTimeout(() => socket.destroy(), idleMs);
     pending += 1;
     if (pending >= pendingMax) socket.pause();
-    const response = handle(message, 'tcp', source);
+    const response = handleQuery(message, 'tcp', source);
     if (response instanceof Promise) void response.then(reply);
     else reply(response);
   });
   socket.on('error', () => socket.destroy());
   socket.once('close', () => idle.cancel());
   socket.on('data', (data) => {
-    frames.add(data);
-    if (frames.pendingBytes > queryBytesMax) socket.destroy();
+    decoder.add(data);
+    if (decoder.pendingBytes > queryBytesMax) socket.destroy();
   });
 }

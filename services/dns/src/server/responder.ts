@@ -16,7 +16,7 @@ import {
 } from '../wire/response.js';
 import { type Answer, answerQuestion, soaRecord, isAboutCluster, ttlSeconds, withTtl } from '../zone/answer.js';
 import type { ClusterObjects } from '../zone/objects.js';
-import { type FaultEffect, faultEffectOf, wrongAddress } from './disturbance.js';
+import { type FaultEffect, combineFaults, wrongAddress } from './disturbance.js';
 
 export interface ResponderOptions {
   readonly zone: string;
@@ -46,14 +46,14 @@ const rcodeNames = new Map<number, string>(
   }).map(([name, rcode]) => [rcode, name]),
 );
 /** Limit of responses that a fault delays at the same time. Further queries get no response. */
-const delayedMax = 1_000;
-const empty = { isAuthoritative: false, answers: [], authorities: [], additionals: [] };
+const delayedResponsesMax = 1_000;
+const emptyResponse = { isAuthoritative: false, answers: [], authorities: [], additionals: [] };
 
 /** Answers queries about the cluster itself, and forwards all others to upstream servers. */
 export class Responder {
   readonly #options: ResponderOptions;
   readonly #requestCounter;
-  #delayed = 0;
+  #delayedCount = 0;
   readonly #responses;
 
   constructor(options: ResponderOptions) {
@@ -81,7 +81,7 @@ export class Responder {
     const answer =
       faults.length === 0
         ? this.#respond(query, transport)
-        : this.#respondWithFault(query, transport, faultEffectOf(faults, query.question.labels.join('.')));
+        : this.#respondWithFault(query, transport, combineFaults(faults, query.question.labels.join('.')));
     if (!(answer instanceof Promise)) return this.#recordResponse(query, answer, source);
     return answer.then((bytes) => this.#recordResponse(query, bytes, source));
   }
@@ -93,14 +93,14 @@ export class Responder {
     effect: FaultEffect | undefined,
   ): Promise<Buffer | undefined> {
     const { delayMs = 0, answer } = effect ?? {};
-    if (this.#delayed >= delayedMax) return undefined;
+    if (this.#delayedCount >= delayedResponsesMax) return undefined;
     if (delayMs > 0) {
-      this.#delayed += 1;
+      this.#delayedCount += 1;
       await this.#options.timers.sleep(delayMs);
-      this.#delayed -= 1;
+      this.#delayedCount -= 1;
     }
     const encodeResponse = (response: Partial<Response>) =>
-      writeResponse(query, { ...empty, rcode: rcodes.noError, ...response }, tcpBytesMax);
+      writeResponse(query, { ...emptyResponse, rcode: rcodes.noError, ...response }, tcpBytesMax);
     const { labels, type } = query.question;
     switch (answer) {
       case 'none':
@@ -122,7 +122,7 @@ export class Responder {
     const { zone, objects, random, ttlSeconds: ttl } = this.#options;
     const bytesMax = transport === 'tcp' ? tcpBytesMax : udpLimit(query);
     const encodeResponse = (rcode: Rcode, response: Partial<Response> = {}) =>
-      writeResponse(query, { ...empty, ...response, rcode }, bytesMax);
+      writeResponse(query, { ...emptyResponse, ...response, rcode }, bytesMax);
     if ((query.edns?.version ?? 0) > 0) return encodeResponse(rcodes.badVersion);
     if (['AXFR', 'IXFR'].includes(query.question.type) && isAboutCluster(zone, query.question))
       return encodeResponse(rcodes.refused);

@@ -40,7 +40,7 @@ export function readUpstreamResponse(
   const recordCount = [6, 8, 10].reduce((sum, position) => sum + message.readUInt16BE(position), 0);
   for (let recordIndex = 0; recordIndex < recordCount; recordIndex += 1) {
     // Ten fixed bytes follow a record's name: type (2), class (2), TTL (4) and data length (2).
-    const fieldsOffset = endOfName(message, offset);
+    const fieldsOffset = findNameEnd(message, offset);
     if (fieldsOffset === undefined || fieldsOffset + 10 > message.length) return undefined;
     if (message.readUInt16BE(fieldsOffset) !== optionType) {
       lifetimes.push(fieldsOffset + 4);
@@ -52,7 +52,7 @@ export function readUpstreamResponse(
   return { message, rcode: flags & 15, isTruncated: (flags & 0x0200) !== 0, lifetimes, ttlSeconds };
 }
 
-function endOfName(message: Buffer, start: number): number | undefined {
+function findNameEnd(message: Buffer, start: number): number | undefined {
   for (let offset = start; ; ) {
     const length = message[offset];
     if (length === undefined) return undefined;

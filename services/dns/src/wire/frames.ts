@@ -1,5 +1,5 @@
 /** Prefixes a message with its length in two bytes, as DNS over TCP requires (RFC 1035, 4.2.2). */
-export function framed(message: Uint8Array): Buffer {
+export function encodeFrame(message: Uint8Array): Buffer {
   const length = Buffer.alloc(2);
   length.writeUInt16BE(message.length);
   return Buffer.concat([length, message]);

@@ -74,7 +74,7 @@ export function readQuery(message: Buffer): Received | undefined {
   const labels = labelsOf(message);
   if (labels === undefined) return invalidRequest(rcodes.formatError);
   const questionEnd = headerBytes + labels.reduce((bytes, label) => bytes + 1 + label.length, 1) + 4;
-  const packet = decoded(message);
+  const packet = tryDecode(message);
   const type = packet?.questions?.[0]?.type;
   if (packet === undefined || type === undefined) return invalidRequest(rcodes.formatError);
   if (message.readUInt16BE(questionEnd - 2) !== classInternet) return invalidRequest(rcodes.refused);
@@ -113,7 +113,7 @@ function labelsOf(message: Buffer): string[] | undefined {
   }
 }
 
-function decoded(message: Buffer) {
+function tryDecode(message: Buffer) {
   try {
     return decode(message);
   } catch {

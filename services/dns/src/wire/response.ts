@@ -53,7 +53,7 @@ export function writeResponse(query: Query, response: Response, bytesMax: number
   const headerFlags = responseFlag | flags | RECURSION_AVAILABLE | authoritativeFlag | truncated | (response.rcode & 15);
   const counts = [1, answerCount, authorityCount, additionalCount + (option === undefined ? 0 : 1)];
   return Buffer.concat([
-    header(id, headerFlags, counts),
+    encodeHeader(id, headerFlags, counts),
     ...writer.parts,
     ...(option === undefined ? [] : [option]),
   ]);
@@ -61,7 +61,7 @@ export function writeResponse(query: Query, response: Response, bytesMax: number
 
 /** The response to a request that could not be read: only a header. */
 export function writeError({ id, flags, rcode }: { id: number; flags: number; rcode: Rcode }): Buffer {
-  return header(id, responseFlag | flags | rcode, [0, 0, 0, 0]);
+  return encodeHeader(id, responseFlag | flags | rcode, [0, 0, 0, 0]);
 }
 
 /** Returns the same query for another name. */
@@ -70,7 +70,7 @@ export function queryFor(query: Query, name: string): Query {
   return { ...query, questionBytes: bytes, question: { ...query.question, labels: name.split('.') } };
 }
 
-function header(id: number, headerFlags: number, counts: readonly number[]): Buffer {
+function encodeHeader(id: number, headerFlags: number, counts: readonly number[]): Buffer {
   const bytes = Buffer.alloc(headerBytes);
   for (const [index, value] of [id, headerFlags, ...counts].entries()) bytes.writeUInt16BE(value, 2 * index);
   return bytes;
@@ -89,7 +89,7 @@ function optionRecord(rcode: Rcode, dnssecOk: boolean): Buffer {
 /** Encodes a query for forwarding to an upstream server. */
 export function writeQuery(id: number, { flags, questionBytes, edns }: Query): Buffer {
   const option = edns === undefined ? [] : [optionRecord(rcodes.noError, edns.dnssecOk)];
-  return Buffer.concat([header(id, flags, [1, 0, 0, option.length]), questionBytes, ...option]);
+  return Buffer.concat([encodeHeader(id, flags, [1, 0, 0, option.length]), questionBytes, ...option]);
 }
 
 /**

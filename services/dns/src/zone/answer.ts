@@ -78,9 +78,9 @@ function resolve(objects: ClusterObjects, zone: string, question: Question, alia
   const query = (requested: string) =>
     resolve(objects, zone, { labels: alias.split('.'), type: requested }, aliasDepth + 1);
   if (targetRecords.kind !== 'records') return answerAlias({ name, type, alias }, query);
-  const hosts = type === 'SRV' ? query('A') : noData;
-  return hosts.kind === 'records'
-    ? recordsAnswer(targetRecords.answers, [...targetRecords.additionals, ...hosts.answers])
+  const targetAddresses = type === 'SRV' ? query('A') : noData;
+  return targetAddresses.kind === 'records'
+    ? recordsAnswer(targetRecords.answers, [...targetRecords.additionals, ...targetAddresses.answers])
     : targetRecords;
 }
 
@@ -123,15 +123,15 @@ function answerTargets(
   if (type !== 'SRV') return noData;
   const weight = Math.max(1, Math.floor(100 / targets.length));
   const srvRecords = new Map<string, ResourceRecord>();
-  const hosts = new Map<string, ResourceRecord>();
+  const addressRecords = new Map<string, ResourceRecord>();
   for (const { labels: labels, address, port } of targets) {
     if (port === undefined) continue;
     const target = isIP(address) === 0 ? address : `${labels.join('.')}.svc.${zone}`;
     const data = { priority: 0, weight, port, target };
     srvRecords.set(`${target} ${port}`, { type: 'SRV', name, ttl: ttlSeconds, data });
-    for (const host of addressRecord(target, address)) hosts.set(`${target} ${address}`, host);
+    for (const host of addressRecord(target, address)) addressRecords.set(`${target} ${address}`, host);
   }
-  return recordsAnswer([...srvRecords.values()], [...hosts.values()]);
+  return recordsAnswer([...srvRecords.values()], [...addressRecords.values()]);
 }
 
 /**

@@ -51,7 +51,7 @@ export function startGuardedMember(world: World, config: GuardedConfig): Promise
 async function startOrStandBy(context: WireContext, config: GuardedConfig): Promise<RunningComponent> {
   const { world, telemetry } = context;
   const { name, dataDirectory: directory } = config;
-  const fenced = await isFenced(world, directory);
+  const isRestoring = await isFenced(world, directory);
   const services = restoreServices(world, config, false);
   let interimServer: WireServer | undefined;
   const serveWhileWaiting = async () => {
@@ -62,7 +62,7 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
     ]);
   };
   try {
-    if (fenced)
+    if (isRestoring)
       throw new UnusableDataError(
         `a restore of ${name} has not finished. If it was interrupted, repeat 'kubelab restore FILE'`,
       );
@@ -72,9 +72,9 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
   } catch (error) {
     const isDataError = error instanceof UnusableDataError || error instanceof WalCorruptionError;
     if (!isDataError || config.remoteRestore !== true) throw error;
-    telemetry.log[fenced ? 'warn' : 'error']({}, error.message);
-    if (!fenced) telemetry.tracer.recordStep(dataLossStep(name, 'component.started'));
-    return await standBy(context, config, fenced ? fencedRole : lostRole);
+    telemetry.log[isRestoring ? 'warn' : 'error']({}, error.message);
+    if (!isRestoring) telemetry.tracer.recordStep(dataLossStep(name, 'component.started'));
+    return await standBy(context, config, isRestoring ? fencedRole : lostRole);
   } finally {
     await interimServer?.close(0);
   }

@@ -8,7 +8,7 @@ import type { NewStore, RestorableMember } from './contract.js';
  * A marker file that keeps the member from using its data during a restore. It contains the id of the restore
  * attempt.
  */
-const fenceName = 'restoring';
+const fenceFileName = 'restoring';
 const stagedName = (id: string) => `staged-${id}.db`;
 const isStaged = (name: string) => name.startsWith('staged-');
 /**
@@ -18,7 +18,7 @@ const isStaged = (name: string) => name.startsWith('staged-');
 const dataEntries = ['member.json', 'wal', 'snapshots', 'state'];
 
 export const isFenced = ({ disk }: World, directory: string): Promise<boolean> =>
-  disk.exists(`${directory}/${fenceName}`);
+  disk.exists(`${directory}/${fenceFileName}`);
 
 export interface MemberFolderOptions {
   readonly name: string;
@@ -44,8 +44,8 @@ export class MemberFolder implements RestorableMember {
     const file = await disk.open(this.#pathOf(stagedName(id)), { create: true });
     try {
       let position = 0;
-      const damaged = () => new Error('the copy of the backup is damaged');
-      for await (const chunk of verifyTrailingHash(snapshot, damaged)) {
+      const damagedError = () => new Error('the copy of the backup is damaged');
+      for await (const chunk of verifyTrailingHash(snapshot, damagedError)) {
         await file.write(position, [chunk]);
         position += chunk.byteLength;
       }
@@ -62,7 +62,7 @@ export class MemberFolder implements RestorableMember {
 
   async fence(id: string): Promise<void> {
     await this.#world.disk.makeDirectory(this.#options.directory, { private: true });
-    await this.#world.disk.writeFileAtomic(this.#pathOf(fenceName), id);
+    await this.#world.disk.writeFileAtomic(this.#pathOf(fenceFileName), id);
   }
 
   async install(id: string, { members, revision }: NewStore): Promise<void> {
@@ -84,15 +84,15 @@ export class MemberFolder implements RestorableMember {
     await this.#requireFence(id);
     await this.unstage(id);
     await disk.syncDirectory(directory);
-    await disk.remove(this.#pathOf(fenceName));
+    await disk.remove(this.#pathOf(fenceFileName));
     await disk.syncDirectory(directory);
   }
 
   async #requireFence(id: string): Promise<void> {
     const { name, directory } = this.#options;
     const isHeld = await isFenced(this.#world, directory);
-    const holder = isHeld ? await this.#world.disk.readFile(this.#pathOf(fenceName)) : undefined;
-    if (new TextDecoder().decode(holder) !== id) throw new Error(`another restore has taken over ${name}`);
+    const fenceContent = isHeld ? await this.#world.disk.readFile(this.#pathOf(fenceFileName)) : undefined;
+    if (new TextDecoder().decode(fenceContent) !== id) throw new Error(`another restore has taken over ${name}`);
   }
 
   #pathOf(name: string): string {

@@ -44,14 +44,14 @@ export interface Meta {
 export interface PageHeader {
   readonly page: number;
   readonly kind: number;
-  readonly elements: number;
+  readonly elementCount: number;
   readonly overflow: number;
 }
 
 export function writePageHeader(target: Buffer, offset: number, header: PageHeader): void {
   writeUint64(target, offset, header.page);
   target.writeUInt16LE(header.kind, offset + 8);
-  target.writeUInt16LE(header.elements, offset + 10);
+  target.writeUInt16LE(header.elementCount, offset + 10);
   target.writeUInt32LE(header.overflow, offset + 12);
 }
 
@@ -59,7 +59,7 @@ export function readPageHeader(bytes: Buffer, offset = 0): PageHeader {
   return {
     page: readUint64(bytes, offset),
     kind: bytes.readUInt16LE(offset + 8),
-    elements: bytes.readUInt16LE(offset + 10),
+    elementCount: bytes.readUInt16LE(offset + 10),
     overflow: bytes.readUInt32LE(offset + 12),
   };
 }

@@ -5,7 +5,7 @@ import { BoltError, elementBytes, keyBytesMax, pageBytes, pageHeaderBytes } from
  * because the meta pages need the file's length, and then their content. The entries must not change between
  * the passes.
  */
-export interface EntryPiece {
+export interface EntryBatch {
   readonly length: number;
   keyBytes(index: number): number;
   valueBytes(index: number): number;
@@ -16,7 +16,7 @@ export interface EntryPiece {
 /** Keys must be in ascending byte order across all batches. */
 export interface BoltBucket {
   readonly name: string;
-  readonly pieces: readonly EntryPiece[];
+  readonly pieces: readonly EntryBatch[];
 }
 
 /**
@@ -25,10 +25,10 @@ export interface BoltBucket {
  */
 export class LeafPacker {
   #used = pageHeaderBytes;
-  #entries = 0;
+  #entryCount = 0;
 
-  get entries(): number {
-    return this.#entries;
+  get entryCount(): number {
+    return this.#entryCount;
   }
 
   get used(): number {
@@ -36,17 +36,17 @@ export class LeafPacker {
   }
 
   fits(bytes: number): boolean {
-    return this.#entries === 0 || this.#used + elementBytes + bytes <= pageBytes;
+    return this.#entryCount === 0 || this.#used + elementBytes + bytes <= pageBytes;
   }
 
   add(bytes: number): void {
     this.#used += elementBytes + bytes;
-    this.#entries += 1;
+    this.#entryCount += 1;
   }
 
   clear(): void {
     this.#used = pageHeaderBytes;
-    this.#entries = 0;
+    this.#entryCount = 0;
   }
 }
 
@@ -71,7 +71,7 @@ export class BucketPlanner {
   #pages = 0;
   #keyBytes = 0;
 
-  add(piece: EntryPiece): void {
+  add(piece: EntryBatch): void {
     for (let index = 0; index < piece.length; index += 1) {
       const keyBytes = piece.keyBytes(index);
       if (keyBytes > keyBytesMax)
@@ -85,9 +85,9 @@ export class BucketPlanner {
 
   finish(): BucketLayout {
     this.#endLeaf();
-    const elementMax = elementBytes + this.#keyBytes;
-    const fanout = Math.max(fanoutMin, Math.floor((pageBytes - pageHeaderBytes) / elementMax));
-    const branchPages = pagesFor(pageHeaderBytes + fanout * elementMax);
+    const elementBytesMax = elementBytes + this.#keyBytes;
+    const fanout = Math.max(fanoutMin, Math.floor((pageBytes - pageHeaderBytes) / elementBytesMax));
+    const branchPages = pagesFor(pageHeaderBytes + fanout * elementBytesMax);
     const levels: number[] = [];
     for (let nodeCount = this.#leaves; nodeCount > 1; ) {
       nodeCount = Math.ceil(nodeCount / fanout);

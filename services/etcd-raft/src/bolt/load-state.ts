@@ -17,7 +17,7 @@ import { hashBytes } from './with-hash.js';
  * A snapshot file is a bbolt database followed by its SHA-256 hash. Pages are a multiple of 512 bytes, so the
  * length of the file shows whether there is a hash.
  */
-const hashedAlignment = 512;
+const pageAlignment = 512;
 const readBytes = 1 << 20;
 /** Password hashes that this store can check; see passwords.adapter.ts. */
 const supportedHash = /^(scrypt\$|$)/;
@@ -44,7 +44,7 @@ export interface LoadedState {
    * Users whose passwords are hashed with an unsupported algorithm, such as etcd's bcrypt. These users need
    * new passwords.
    */
-  readonly foreignPasswords: readonly string[];
+  readonly usersNeedingPassword: readonly string[];
 }
 
 /**
@@ -77,13 +77,13 @@ export async function loadState(file: SnapshotSource, options: LoadOptions): Pro
     const { memberId, alarm } = alarmCodec.decode(key);
     state.alarms.activate(memberId, alarm);
   }
-  const foreignPasswords = loadAuth(state, {
+  const usersNeedingPassword = loadAuth(state, {
     auth: new Map((await entriesOf(bucketNames.auth)).map(([key, value]) => [key.toString(), value])),
     roles: await entriesOf(bucketNames.roles),
     users: await entriesOf(bucketNames.users),
     tokenKey: tokenKey(options.clusterId, digest),
   });
-  return { state, foreignPasswords };
+  return { state, usersNeedingPassword };
 }
 
 /** Checks the hash. Returns the length of the database and its SHA-256. */
@@ -92,7 +92,7 @@ async function checkHash(
   skip: boolean,
 ): Promise<{ readonly bytes: number; readonly digest: Buffer }> {
   const size = await file.size();
-  const hasHash = size % hashedAlignment === hashBytes;
+  const hasHash = size % pageAlignment === hashBytes;
   if (!hasHash && !skip)
     throw new BoltError(
       `${file.path} is no whole snapshot: it has no hash at its end (a copy of a member's database has none: --skip-hash-check)`,
@@ -179,7 +179,7 @@ function loadAuth(
     readonly tokenKey: Uint8Array;
   },
 ): readonly string[] {
-  const foreign: string[] = [];
+  const unsupportedUsers: string[] = [];
   for (const [, value] of authData.roles) {
     const { name, permissions } = role.decode(value);
     throwIfRefused(auth.apply({ type: 'roleAdd', role: name }), `role ${name}`);
@@ -193,9 +193,9 @@ function loadAuth(
   for (const [, value] of authData.users) {
     const { name, password, roles } = user.decode(value);
     throwIfRefused(auth.apply({ type: 'userAdd', user: name, passwordHash: password }), `user ${name}`);
-    for (const granted of roles)
-      throwIfRefused(auth.apply({ type: 'userGrantRole', user: name, role: granted }), `user ${name}`);
-    if (!supportedHash.test(password)) foreign.push(name);
+    for (const roleName of roles)
+      throwIfRefused(auth.apply({ type: 'userGrantRole', user: name, role: roleName }), `user ${name}`);
+    if (!supportedHash.test(password)) unsupportedUsers.push(name);
   }
   const revision = authData.auth.get(authKeys.revision);
   auth.restoreSettings({
@@ -203,7 +203,7 @@ function loadAuth(
     revision: revision?.byteLength === 8 ? Number(revision.readBigUInt64BE()) : auth.revision,
     tokenKey: authData.tokenKey,
   });
-  return foreign;
+  return unsupportedUsers;
 }
 
 /**

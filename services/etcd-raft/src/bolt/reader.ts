@@ -80,7 +80,7 @@ export class BoltReader {
 
   async bucketNames(): Promise<readonly string[]> {
     const names: string[] = [];
-    for await (const elements of this.#elements(this.#meta.root, 0))
+    for await (const elements of this.#walkLeaves(this.#meta.root, 0))
       for (const { key, isBucket } of elements) if (isBucket) names.push(key.toString());
     return names;
   }
@@ -92,20 +92,20 @@ export class BoltReader {
   async *entries(bucket: string): AsyncGenerator<readonly BoltEntry[], void, undefined> {
     const value = await this.#findBucket(bucket);
     if (value === undefined) return;
-    if (value.byteLength < bucketBytes) throw this.#damaged(`bucket ${bucket} is too short`);
+    if (value.byteLength < bucketBytes) throw this.#corruptionError(`bucket ${bucket} is too short`);
     const root = readUint64(value, 0);
     if (root === 0 && value.byteLength < bucketBytes + pageHeaderBytes)
-      throw this.#damaged(`bucket ${bucket} is too short`);
+      throw this.#corruptionError(`bucket ${bucket} is too short`);
     const leaves =
       root === 0
         ? [this.#leafElements(value.subarray(bucketBytes), readPageHeader(value, bucketBytes))]
-        : this.#elements(root, 0);
+        : this.#walkLeaves(root, 0);
     let previousKey: Buffer | undefined;
     for await (const elements of leaves) {
       for (const { key, isBucket } of elements) {
-        if (isBucket) throw this.#damaged(`bucket ${bucket} holds another bucket`);
+        if (isBucket) throw this.#corruptionError(`bucket ${bucket} holds another bucket`);
         if (previousKey !== undefined && Buffer.compare(previousKey, key) >= 0)
-          throw this.#damaged(`bucket ${bucket} is out of order`);
+          throw this.#corruptionError(`bucket ${bucket} is out of order`);
         previousKey = key;
       }
       if (elements.length > 0) yield elements;
@@ -114,55 +114,55 @@ export class BoltReader {
 
   async #findBucket(name: string): Promise<Buffer | undefined> {
     const bucketKey = Buffer.from(name);
-    for await (const elements of this.#elements(this.#meta.root, 0))
+    for await (const elements of this.#walkLeaves(this.#meta.root, 0))
       for (const { key, value, isBucket } of elements) if (isBucket && key.equals(bucketKey)) return value;
     return undefined;
   }
 
-  async *#elements(page: number, depth: number): AsyncGenerator<readonly LeafElement[], void, undefined> {
-    if (depth > depthMax) throw this.#damaged(`page ${page} lies deeper than ${depthMax}`);
+  async *#walkLeaves(page: number, depth: number): AsyncGenerator<readonly LeafElement[], void, undefined> {
+    if (depth > depthMax) throw this.#corruptionError(`page ${page} lies deeper than ${depthMax}`);
     const bytes = await this.#page(page);
     const header = readPageHeader(bytes);
     if (header.kind === pageKinds.leaf) {
       yield this.#leafElements(bytes, header);
       return;
     }
-    if (header.kind !== pageKinds.branch) throw this.#damaged(`page ${page} is of kind ${header.kind}`);
+    if (header.kind !== pageKinds.branch) throw this.#corruptionError(`page ${page} is of kind ${header.kind}`);
     this.#checkElements(bytes, header);
-    for (let index = 0; index < header.elements; index += 1)
-      yield* this.#elements(readUint64(bytes, pageHeaderBytes + index * elementBytes + 8), depth + 1);
+    for (let index = 0; index < header.elementCount; index += 1)
+      yield* this.#walkLeaves(readUint64(bytes, pageHeaderBytes + index * elementBytes + 8), depth + 1);
   }
 
   #leafElements(bytes: Buffer, header: PageHeader): readonly LeafElement[] {
-    if (header.kind !== pageKinds.leaf) throw this.#damaged(`page ${header.page} is of kind ${header.kind}`);
+    if (header.kind !== pageKinds.leaf) throw this.#corruptionError(`page ${header.page} is of kind ${header.kind}`);
     this.#checkElements(bytes, header);
     const elements: LeafElement[] = [];
-    for (let index = 0; index < header.elements; index += 1) {
-      const element = pageHeaderBytes + index * elementBytes;
-      const key = element + bytes.readUInt32LE(element + 4);
-      const value = key + bytes.readUInt32LE(element + 8);
-      const valueEnd = value + bytes.readUInt32LE(element + 12);
-      if (valueEnd > bytes.byteLength) throw this.#damaged(`an entry goes beyond page ${header.page}`);
-      const isBucket = (bytes.readUInt32LE(element) & bucketFlag) !== 0;
+    for (let index = 0; index < header.elementCount; index += 1) {
+      const elementOffset = pageHeaderBytes + index * elementBytes;
+      const key = elementOffset + bytes.readUInt32LE(elementOffset + 4);
+      const value = key + bytes.readUInt32LE(elementOffset + 8);
+      const valueEnd = value + bytes.readUInt32LE(elementOffset + 12);
+      if (valueEnd > bytes.byteLength) throw this.#corruptionError(`an entry goes beyond page ${header.page}`);
+      const isBucket = (bytes.readUInt32LE(elementOffset) & bucketFlag) !== 0;
       elements.push({ key: bytes.subarray(key, value), value: bytes.subarray(value, valueEnd), isBucket });
     }
     return elements;
   }
 
-  #checkElements(bytes: Buffer, { page, elements }: PageHeader): void {
-    if (pageHeaderBytes + elements * elementBytes > bytes.byteLength)
-      throw this.#damaged(`page ${page} cannot hold ${elements} elements`);
+  #checkElements(bytes: Buffer, { page, elementCount }: PageHeader): void {
+    if (pageHeaderBytes + elementCount * elementBytes > bytes.byteLength)
+      throw this.#corruptionError(`page ${page} cannot hold ${elementCount} elements`);
   }
 
   /** Reads a page with its overflow. */
   async #page(page: number): Promise<Buffer> {
     const { pageBytes, pages } = this.#meta;
-    if (page < 2 || page >= pages) throw this.#damaged(`there is no page ${page}`);
+    if (page < 2 || page >= pages) throw this.#corruptionError(`there is no page ${page}`);
     const firstPage = await this.#read(page * pageBytes, pageBytes);
     const header = readPageHeader(firstPage);
     const bytes = (header.overflow + 1) * pageBytes;
     if (header.page !== page || page + header.overflow >= pages || bytes > nodeBytesMax)
-      throw this.#damaged(`page ${page} has the head of page ${header.page} and ${header.overflow} more`);
+      throw this.#corruptionError(`page ${page} has the head of page ${header.page} and ${header.overflow} more`);
     return header.overflow === 0 ? firstPage : this.#read(page * pageBytes, bytes);
   }
 
@@ -172,13 +172,13 @@ export class BoltReader {
     const offset = position - windowStart;
     if (offset >= 0 && offset + bytes <= window.byteLength) return window.subarray(offset, offset + bytes);
     const buffer = asBuffer(await this.#file.read(position, Math.max(bytes, windowBytes)));
-    if (buffer.byteLength < bytes) throw this.#damaged(`cut off at byte ${position + buffer.byteLength}`);
+    if (buffer.byteLength < bytes) throw this.#corruptionError(`cut off at byte ${position + buffer.byteLength}`);
     this.#window = { position, bytes: buffer };
     return buffer.subarray(0, bytes);
   }
 
-  #damaged(how: string): BoltError {
-    return new BoltError(`${this.#file.path} is damaged: ${how}`);
+  #corruptionError(reason: string): BoltError {
+    return new BoltError(`${this.#file.path} is damaged: ${reason}`);
   }
 }
 

@@ -14,7 +14,7 @@ import {
   user,
 } from './etcd-buckets.js';
 import { revisionKey, tracedKeyValueBytes, writeTracedKeyValue } from './key-value.js';
-import type { BoltBucket, EntryPiece } from './layout.js';
+import type { BoltBucket, EntryBatch } from './layout.js';
 import { planBolt, writeBolt } from './writer.js';
 
 /** Number of entries to process per turn of the event loop. */
@@ -132,10 +132,10 @@ function roles({ auth }: StoreState): readonly Entry[] {
 /** The member list is written only for information, because a restored cluster gets new members. */
 function memberEntries(state: StoreState): readonly Entry[] {
   return state.members.list.map(({ id, name, peerUrls, clientUrls, isLearner }) => {
-    const decimal = BigInt(`0x${id}`);
+    const numericId = BigInt(`0x${id}`);
     const otherFields = { peerURLs: peerUrls, ...(isLearner ? { isLearner } : {}), name, clientURLs: clientUrls };
     // Write the id by hand, because it is too large for JSON.stringify() to write exactly.
-    return [decimal.toString(16), Buffer.from(`{"id":${decimal},${JSON.stringify(otherFields).slice(1)}`)];
+    return [numericId.toString(16), Buffer.from(`{"id":${numericId},${JSON.stringify(otherFields).slice(1)}`)];
   });
 }
 
@@ -149,13 +149,13 @@ export function buildBucket(name: string, entries: readonly Entry[]): BoltBucket
   const sorted = entries
     .map(([key, value]) => [typeof key === 'string' ? Buffer.from(key) : key, value] as const)
     .sort(([a], [b]) => Buffer.compare(a, b));
-  const pieces: EntryPiece[] = [];
+  const pieces: EntryBatch[] = [];
   for (let index = 0; index < sorted.length; index += pieceLength)
-    pieces.push(entryPiece(sorted.slice(index, index + pieceLength)));
+    pieces.push(entryBatch(sorted.slice(index, index + pieceLength)));
   return { name, pieces };
 }
 
-function entryPiece(entries: readonly (readonly [Uint8Array, Uint8Array])[]): EntryPiece {
+function entryBatch(entries: readonly (readonly [Uint8Array, Uint8Array])[]): EntryBatch {
   const bytesOf = (index: number, part: 0 | 1) => entries[index]?.[part] ?? noBytes;
   return {
     length: entries.length,
@@ -173,7 +173,7 @@ function entryPiece(entries: readonly (readonly [Uint8Array, Uint8Array])[]): En
  * A batch of key versions to write. It skips versions that are compacted but not yet freed, and stays the
  * same while the snapshot is written.
  */
-class VersionPiece implements EntryPiece {
+class VersionPiece implements EntryBatch {
   readonly #allVersions: readonly Version[];
   readonly #view: StoreView;
   #cachedVersions: readonly Version[] | undefined;

@@ -16,7 +16,7 @@ import {
   type BoltBucket,
   type BucketLayout,
   BucketPlanner,
-  type EntryPiece,
+  type EntryBatch,
   LeafPacker,
   pagesFor,
 } from './layout.js';
@@ -27,7 +27,7 @@ const reservedPages = 3;
 
 interface PlannedBucket extends BucketLayout {
   readonly name: string;
-  readonly pieces: readonly EntryPiece[];
+  readonly pieces: readonly EntryBatch[];
   readonly firstPage: number;
   readonly root: number;
 }
@@ -85,16 +85,16 @@ export function* writeBolt(plan: BoltPlan): Generator<Uint8Array, void, undefine
 function encodeReservedPages({ root, pages }: BoltPlan): Buffer {
   const target = Buffer.alloc(reservedPages * pageBytes);
   for (const page of [0, 1]) {
-    writePageHeader(target, page * pageBytes, { page, kind: pageKinds.meta, elements: 0, overflow: 0 });
+    writePageHeader(target, page * pageBytes, { page, kind: pageKinds.meta, elementCount: 0, overflow: 0 });
     const meta = { pageBytes, root, freelist: 2, pages, transaction: page };
     writeMeta(target, page * pageBytes + pageHeaderBytes, meta);
   }
-  writePageHeader(target, 2 * pageBytes, { page: 2, kind: pageKinds.freelist, elements: 0, overflow: 0 });
+  writePageHeader(target, 2 * pageBytes, { page: 2, kind: pageKinds.freelist, elementCount: 0, overflow: 0 });
   return target;
 }
 
 /** The entries of the root bucket, which lists all other buckets. */
-function rootBucketPiece(buckets: readonly PlannedBucket[]): EntryPiece {
+function rootBucketPiece(buckets: readonly PlannedBucket[]): EntryBatch {
   const bucketKeys = buckets.map(({ name }) => Buffer.from(name));
   return {
     length: buckets.length,
@@ -116,14 +116,14 @@ function* encodeBucket(bucket: PlannedBucket): Generator<Uint8Array, void, undef
   let nodes = new TreeLevel();
   const flushLeaf = (): Uint8Array | undefined => {
     const { bytes } = leaf;
-    const full = out.reserve(bytes);
+    const fullChunk = out.reserve(bytes);
     const { target, offset } = out;
     leaf.write(target, offset, page);
     nodes.add(leaf.firstKey(target, offset), page);
     out.advance(bytes);
     page += bytes / pageBytes;
     leaf.clear();
-    return full;
+    return fullChunk;
   };
   for (const piece of bucket.pieces) {
     const { length } = piece;
@@ -131,8 +131,8 @@ function* encodeBucket(bucket: PlannedBucket): Generator<Uint8Array, void, undef
       const keyBytes = piece.keyBytes(at);
       const valueBytes = piece.valueBytes(at);
       if (!leaf.fits(keyBytes + valueBytes)) {
-        const full = flushLeaf();
-        if (full !== undefined) yield full;
+        const fullChunk = flushLeaf();
+        if (fullChunk !== undefined) yield fullChunk;
       }
       leaf.add(piece, at, keyBytes, valueBytes);
     }
@@ -144,8 +144,8 @@ function* encodeBucket(bucket: PlannedBucket): Generator<Uint8Array, void, undef
     for (let at = 0; at < branchCount; at += 1) {
       const from = Math.floor((at * nodes.length) / branchCount);
       const to = Math.floor(((at + 1) * nodes.length) / branchCount);
-      const full = out.reserve(bucket.branchPages * pageBytes);
-      if (full !== undefined) yield full;
+      const fullChunk = out.reserve(bucket.branchPages * pageBytes);
+      if (fullChunk !== undefined) yield fullChunk;
       writeBranch(out, nodes, { from, to, page, pages: bucket.branchPages });
       out.advance(bucket.branchPages * pageBytes);
       parentLevel.add(nodes.keyAt(from), page);
@@ -173,18 +173,18 @@ function writeBranch(
   nodes: TreeLevel,
   { from, to, page, pages }: Branch,
 ): void {
-  const elements = to - from;
-  writePageHeader(target, start, { page, kind: pageKinds.branch, elements, overflow: pages - 1 });
-  let element = start + pageHeaderBytes;
-  let dataOffset = element + elements * elementBytes;
+  const elementCount = to - from;
+  writePageHeader(target, start, { page, kind: pageKinds.branch, elementCount, overflow: pages - 1 });
+  let elementOffset = start + pageHeaderBytes;
+  let dataOffset = elementOffset + elementCount * elementBytes;
   for (let at = from; at < to; at += 1) {
     const key = nodes.keyAt(at);
-    target.writeUInt32LE(dataOffset - element, element);
-    target.writeUInt32LE(key.byteLength, element + 4);
-    writeUint64(target, element + 8, nodes.page(at));
+    target.writeUInt32LE(dataOffset - elementOffset, elementOffset);
+    target.writeUInt32LE(key.byteLength, elementOffset + 4);
+    writeUint64(target, elementOffset + 8, nodes.page(at));
     target.set(key, dataOffset);
     dataOffset += key.byteLength;
-    element += elementBytes;
+    elementOffset += elementBytes;
   }
   target.fill(0, dataOffset, start + pages * pageBytes);
 }
@@ -193,7 +193,7 @@ function writeBranch(
 class Leaf {
   readonly #flags: number;
   readonly #packer = new LeafPacker();
-  readonly #pieces: EntryPiece[] = [];
+  readonly #pieces: EntryBatch[] = [];
   readonly #indexesInPiece: number[] = [];
   readonly #keyBytes: number[] = [];
   readonly #valueBytes: number[] = [];
@@ -211,7 +211,7 @@ class Leaf {
     return this.#packer.fits(bytes);
   }
 
-  add(piece: EntryPiece, at: number, keyBytes: number, valueBytes: number): void {
+  add(piece: EntryBatch, at: number, keyBytes: number, valueBytes: number): void {
     this.#packer.add(keyBytes + valueBytes);
     this.#pieces.push(piece);
     this.#indexesInPiece.push(at);
@@ -226,29 +226,29 @@ class Leaf {
   }
 
   write(target: Buffer, start: number, page: number): void {
-    const { entries: elements } = this.#packer;
+    const { entryCount: elementCount } = this.#packer;
     const { bytes } = this;
     const overflow = bytes / pageBytes - 1;
-    writePageHeader(target, start, { page, kind: pageKinds.leaf, elements, overflow });
-    let element = start + pageHeaderBytes;
-    let dataOffset = element + elements * elementBytes;
-    for (let index = 0; index < elements; index += 1) {
+    writePageHeader(target, start, { page, kind: pageKinds.leaf, elementCount, overflow });
+    let elementOffset = start + pageHeaderBytes;
+    let dataOffset = elementOffset + elementCount * elementBytes;
+    for (let index = 0; index < elementCount; index += 1) {
       const keyBytes = this.#keyBytes[index] ?? 0;
       const valueBytes = this.#valueBytes[index] ?? 0;
-      target.writeUInt32LE(this.#flags, element);
-      target.writeUInt32LE(dataOffset - element, element + 4);
-      target.writeUInt32LE(keyBytes, element + 8);
-      target.writeUInt32LE(valueBytes, element + 12);
+      target.writeUInt32LE(this.#flags, elementOffset);
+      target.writeUInt32LE(dataOffset - elementOffset, elementOffset + 4);
+      target.writeUInt32LE(keyBytes, elementOffset + 8);
+      target.writeUInt32LE(valueBytes, elementOffset + 12);
       this.#pieces[index]?.write(this.#indexesInPiece[index] ?? 0, target, dataOffset);
       dataOffset += keyBytes + valueBytes;
-      element += elementBytes;
+      elementOffset += elementBytes;
     }
     target.fill(0, dataOffset, start + bytes);
   }
 
   /** The first key of the leaf that was written to `target` at `start`. */
   firstKey(target: Buffer, start: number): Buffer {
-    const key = start + pageHeaderBytes + this.#packer.entries * elementBytes;
+    const key = start + pageHeaderBytes + this.#packer.entryCount * elementBytes;
     return target.subarray(key, key + (this.#keyBytes[0] ?? 0));
   }
 }
@@ -270,9 +270,9 @@ class TreeLevel {
     const start = this.#keyEnds.at(-1) ?? 0;
     const end = start + key.byteLength;
     if (end > this.#keys.byteLength) {
-      const grown = Buffer.alloc(2 * end);
-      grown.set(this.#keys.subarray(0, start));
-      this.#keys = grown;
+      const largerBuffer = Buffer.alloc(2 * end);
+      largerBuffer.set(this.#keys.subarray(0, start));
+      this.#keys = largerBuffer;
     }
     this.#keys.set(key, start);
     this.#keyEnds.push(end);
@@ -311,9 +311,9 @@ class ChunkBuffer {
    */
   reserve(bytes: number): Uint8Array | undefined {
     if (this.#offset + bytes <= this.#target.byteLength) return undefined;
-    const full = this.take();
+    const fullChunk = this.take();
     if (this.#target.byteLength < bytes) this.#target = Buffer.allocUnsafeSlow(Math.max(chunkBytes, bytes));
-    return full;
+    return fullChunk;
   }
 
   advance(bytes: number): void {

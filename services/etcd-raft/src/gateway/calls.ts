@@ -71,7 +71,7 @@ export function stream<Request, RequestInput, Response, ResponseInput>(
     path: method.path,
     serve: (input, output, caller) =>
       serve(
-        decoded(input, (bytes) => method.request.decode(bytes)),
+        decodeEach(input, (bytes) => method.request.decode(bytes)),
         {
           send: (message) => output.send(method.response.encode(message)),
           get writable() {
@@ -84,7 +84,7 @@ export function stream<Request, RequestInput, Response, ResponseInput>(
   };
 }
 
-async function* decoded<T>(input: AsyncIterable<Uint8Array>, decode: (bytes: Uint8Array) => T) {
+async function* decodeEach<T>(input: AsyncIterable<Uint8Array>, decode: (bytes: Uint8Array) => T) {
   for await (const bytes of input) yield decode(bytes);
 }
 

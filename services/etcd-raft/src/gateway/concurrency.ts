@@ -160,10 +160,10 @@ async function createCandidate(
   });
   const { header, succeeded, responses } = await server.txn(request, caller);
   const [response] = responses;
-  const existing = response?.type === 'range' ? response.kvs[0] : undefined;
-  if (succeeded || existing === undefined) return { key, revision: header.revision, header };
-  const candidate = { key, revision: existing.createRevision };
-  if (Buffer.compare(existing.value, value) === 0) return { ...candidate, header };
+  const existingKv = response?.type === 'range' ? response.kvs[0] : undefined;
+  if (succeeded || existingKv === undefined) return { key, revision: header.revision, header };
+  const candidate = { key, revision: existingKv.createRevision };
+  if (Buffer.compare(existingKv.value, value) === 0) return { ...candidate, header };
   const putResult = await runIfKeyOwned(server, candidate, { type: 'put', key, value, lease }, caller);
   return { ...candidate, ...putResult };
 }

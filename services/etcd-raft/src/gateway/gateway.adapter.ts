@@ -45,23 +45,23 @@ export interface GrpcServer {
 /** Serves etcd v3's gRPC API over mutual TLS, for clients such as etcdctl and kube-apiserver. */
 export function createGrpcServer(server: EtcdServer, options: GatewayOptions): GrpcServer {
   const { tls, world, maxRequestBytes } = options;
-  const grpc = new Server({
+  const grpcServer = new Server({
     'grpc.max_receive_message_length': maxRequestBytes + overheadBytes,
     'grpc.max_send_message_length': -1,
   });
   const context: Context = { ...options, leader: server.leader, shutdown: new AbortController() };
   for (const handler of gatewayHandlers(server))
-    if (handler.type === 'unary') registerUnary(grpc, handler, context);
-    else registerStream(grpc, handler, context);
-  const injector = grpc.createConnectionInjector(credentialsOf(tls));
+    if (handler.type === 'unary') registerUnary(grpcServer, handler, context);
+    else registerStream(grpcServer, handler, context);
+  const injector = grpcServer.createConnectionInjector(credentialsOf(tls));
   let closePromise: Promise<void> | undefined;
   return {
     accept: (socket) => injector.injectConnection(socket),
     close: () => {
       closePromise ??= new Promise<void>((resolve) => {
         context.shutdown.abort();
-        const forceTimer = world.timers.setTimeout(() => grpc.forceShutdown(), closeGraceMs);
-        grpc.tryShutdown(() => {
+        const forceTimer = world.timers.setTimeout(() => grpcServer.forceShutdown(), closeGraceMs);
+        grpcServer.tryShutdown(() => {
           forceTimer.cancel();
           resolve();
         });
@@ -88,7 +88,7 @@ type AnyCall = ServerUnaryCall<Buffer, Buffer> | ServerDuplexStream<Buffer, Buff
 
 const passThrough = (message: Buffer): Buffer => message;
 
-function registerUnary(grpc: Server, handler: UnaryGrpcHandler, context: Context): void {
+function registerUnary(grpcServer: Server, handler: UnaryGrpcHandler, context: Context): void {
   const handle = (incoming: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>) => {
     const { caller, over } = beginCall(handler.path, incoming, context);
     recordMessage(handler.path, incoming.request.byteLength, caller, context);
@@ -102,14 +102,14 @@ function registerUnary(grpc: Server, handler: UnaryGrpcHandler, context: Context
       )
       .finally(over);
   };
-  grpc.register(handler.path, handle, passThrough, passThrough, 'unary');
+  grpcServer.register(handler.path, handle, passThrough, passThrough, 'unary');
 }
 
 /**
  * Registers a streaming method as bidirectional. That covers server-streaming methods too, which on the wire
  * equal a bidirectional stream whose client closes its side after one message.
  */
-function registerStream(grpc: Server, handler: StreamGrpcHandler, context: Context): void {
+function registerStream(grpcServer: Server, handler: StreamGrpcHandler, context: Context): void {
   const handle = (incoming: ServerDuplexStream<Buffer, Buffer>) => {
     const { caller, over, abortCall } = beginCall(handler.path, incoming, context);
     recordMessage(handler.path, 0, caller, context);
@@ -145,7 +145,7 @@ function registerStream(grpc: Server, handler: StreamGrpcHandler, context: Conte
         over();
       });
   };
-  grpc.register(handler.path, handle, passThrough, passThrough, 'bidi');
+  grpcServer.register(handler.path, handle, passThrough, passThrough, 'bidi');
 }
 
 /**

@@ -20,13 +20,13 @@ export async function serveGateway(server: EtcdServer, options: GatewayOptions):
   const { host, port } = options.address;
   const { log } = options.telemetry;
   const sockets = new Set<Socket>();
-  let grpc: Promise<GrpcServer> | undefined;
+  let grpcServer: Promise<GrpcServer> | undefined;
   const listener = createServer({ pauseOnConnect: true, noDelay: true }, async (socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
     socket.on('error', (error) => log.debug({ error }, 'a gRPC connection failed'));
-    grpc ??= import('./gateway.adapter.js').then(({ createGrpcServer }) => createGrpcServer(server, options));
-    (await grpc).accept(socket);
+    grpcServer ??= import('./gateway.adapter.js').then(({ createGrpcServer }) => createGrpcServer(server, options));
+    (await grpcServer).accept(socket);
   });
   await once(listener.listen({ host, port }), 'listening').catch((cause: unknown) => {
     const target = `${host.includes(':') ? `[${host}]` : host}:${port}`;
@@ -37,7 +37,7 @@ export async function serveGateway(server: EtcdServer, options: GatewayOptions):
     address: { host, port: typeof boundAddress === 'object' && boundAddress !== null ? boundAddress.port : port },
     close: async () => {
       listener.close();
-      await (await grpc)?.close();
+      await (await grpcServer)?.close();
       // The gRPC server does not close connections that are still in the TLS handshake.
       for (const socket of sockets) socket.destroy();
     },

@@ -42,10 +42,10 @@ export async function sendSnapshot(
   },
 ): Promise<void> {
   const { header, bytes, chunks, output, signal } = options;
-  const digest = createHash('sha256');
+  const hash = createHash('sha256');
   let sent = 0;
   const send = async (blob: Uint8Array) => {
-    digest.update(blob);
+    hash.update(blob);
     sent += blob.byteLength;
     output.send({ header, remainingBytes: Math.max(0, bytes - sent), blob });
     await output.drained();
@@ -56,5 +56,5 @@ export async function sendSnapshot(
       await send(chunk.subarray(offset, offset + blobBytesMax));
   // The hash follows the database. etcdctl recognizes it by the length of the file: pages are a multiple of
   // 512 bytes, and the hash adds 32.
-  output.send({ header, blob: digest.digest() });
+  output.send({ header, blob: hash.digest() });
 }

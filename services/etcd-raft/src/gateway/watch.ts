@@ -105,7 +105,7 @@ export class WatchSession {
   #register(id: WatchId, request: CreateRequest): ServerWatch {
     const deferredCancels: (() => void)[] = [];
     let isCreatedSent = false;
-    const watch = this.#server.watch(etcdRange(request), this.#caller, {
+    const watch = this.#server.watch(toStoreRequest(request), this.#caller, {
       deliver: (response) => {
         // Progress notifications are few and small, so they are sent even if the stream is full.
         if (!isCreatedSent || (!this.#output.writable && response.events.length > 0)) return false;
@@ -198,7 +198,7 @@ export class WatchSession {
 }
 
 /** Translates the empty key, with which clients watch everything, to a range from the first key on. */
-function etcdRange({ watchId: _id, ...request }: CreateRequest): Omit<CreateRequest, 'watchId'> {
+function toStoreRequest({ watchId: _id, ...request }: CreateRequest): Omit<CreateRequest, 'watchId'> {
   if (request.key.byteLength === 0) return { ...request, key: new Uint8Array(1) };
   return checkRange(request);
 }

@@ -85,7 +85,7 @@ export const backlogBytesMax = 64 * 1024 * 1024;
 /** An in-memory `BackendMeta` that tracks which keys have changed. */
 export class MetaMap implements BackendMeta {
   readonly #values = new Map<string, Uint8Array>();
-  readonly #dirty = new Set<string>();
+  readonly #dirtyKeys = new Set<string>();
   #bytes = 0;
 
   get(key: string): Uint8Array | undefined {
@@ -97,12 +97,12 @@ export class MetaMap implements BackendMeta {
     // Copied, because a view would keep the whole network or log buffer in memory.
     this.#values.set(key, new Uint8Array(value));
     this.#adjustBytes(key, 1);
-    this.#dirty.add(key);
+    this.#dirtyKeys.add(key);
   }
 
   delete(key: string): void {
     this.#adjustBytes(key, -1);
-    if (this.#values.delete(key)) this.#dirty.add(key);
+    if (this.#values.delete(key)) this.#dirtyKeys.add(key);
   }
 
   entries(prefix: string): readonly (readonly [string, Uint8Array])[] {
@@ -116,13 +116,13 @@ export class MetaMap implements BackendMeta {
 
   /** Returns the keys changed since the previous call. */
   takeDirty(): readonly string[] {
-    const keys = [...this.#dirty];
-    this.#dirty.clear();
+    const keys = [...this.#dirtyKeys];
+    this.#dirtyKeys.clear();
     return keys;
   }
 
   clear(): void {
-    for (const key of this.#values.keys()) this.#dirty.add(key);
+    for (const key of this.#values.keys()) this.#dirtyKeys.add(key);
     this.#values.clear();
     this.#bytes = 0;
   }

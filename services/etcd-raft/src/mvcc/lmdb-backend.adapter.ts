@@ -105,7 +105,7 @@ export class LmdbBackend implements Backend {
   /** Size of the file after the last transaction. */
   #fileBytes: FileBytes;
   #failure: unknown;
-  #defragments = 0;
+  #defragmentCount = 0;
   readonly #scratchKey = Buffer.alloc(versionKeyBytes, versionsStart);
 
   constructor(options: LmdbBackendOptions) {
@@ -233,8 +233,8 @@ export class LmdbBackend implements Backend {
     // Loop, because a concurrent defragment() call may have started its copy while this call waited.
     do await this.settled();
     while (this.#writing !== undefined);
-    this.#defragments += 1;
-    const path = `${this.#path}.defragment-${this.#defragments}`;
+    this.#defragmentCount += 1;
+    const path = `${this.#path}.defragment-${this.#defragmentCount}`;
     this.#writing = this.#replaceWithCompactCopy(path).finally(() => {
       this.#writing = undefined;
     });
@@ -302,8 +302,8 @@ export class LmdbBackend implements Backend {
       await database.remove(stateKey);
       await database.clearAsync();
     }
-    const durable = await this.#transaction(database, batch);
-    if (!durable) throw new Error('a transaction was not executed');
+    const isDurable = await this.#transaction(database, batch);
+    if (!isDurable) throw new Error('a transaction was not executed');
     database.resetReadTxn();
     this.#fileBytes = measureFile(database);
     if (epoch !== this.#epoch) return;

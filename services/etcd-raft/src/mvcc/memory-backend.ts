@@ -28,7 +28,7 @@ export class MemoryBackend implements Backend {
   }
 
   get sparse(): boolean {
-    return this.#arena.hasSparse;
+    return this.#arena.hasSparseSlabs;
   }
 
   load(): { readonly state: BackendState; readonly versions: Iterable<Version> } {

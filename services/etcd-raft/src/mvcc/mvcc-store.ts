@@ -61,7 +61,7 @@ export interface HashResult {
  * takes effect immediately and frees its space gradually.
  */
 export class MvccStore {
-  readonly hub: WatchHub;
+  readonly watchHub: WatchHub;
   readonly #backend: Backend;
   readonly #leases: Leases;
   readonly #readers: Readers;
@@ -105,7 +105,7 @@ export class MvccStore {
     this.#revision = state.revision;
     this.#compactRevision = state.compactRevision;
     this.#appliedIndex = state.appliedIndex;
-    this.hub = new WatchHub({
+    this.watchHub = new WatchHub({
       source: {
         revision: () => this.#revision,
         compactRevision: () => this.#compactRevision,
@@ -258,7 +258,7 @@ export class MvccStore {
   commit(appliedIndex: number): void {
     this.#appliedIndex = appliedIndex;
     this.#backend.commit(this.#currentState());
-    this.hub.publish();
+    this.watchHub.publish();
     this.#sweeper.freeThrough(this.#compactRevision);
   }
 
@@ -270,7 +270,7 @@ export class MvccStore {
     const readBody = (version: Version) => this.#readBody(version);
     const parts = { state: this.#currentState(), meta: this.meta.entries(''), pieces: this.#log.pieces() };
     const chunks = writeSnapshot(parts, readBody, options);
-    return this.#readers.held(chunks);
+    return this.#readers.holdWhileIterating(chunks);
   }
 
   /**
@@ -296,7 +296,7 @@ export class MvccStore {
   async restore(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
     this.#restoring = true;
     this.#readers.abortAll();
-    this.hub.pause();
+    this.watchHub.pause();
     await this.physicallyCompacted();
     this.#clear();
     const { meta } = this;
@@ -323,15 +323,15 @@ export class MvccStore {
     this.#backend.commit(this.#currentState());
     await this.#backend.settled();
     this.#restoring = false;
-    this.hub.restored();
+    this.watchHub.restored();
   }
 
   /** Hash of versions and meta without compacted versions. Equal on members that applied the same entries. */
   async hash(): Promise<HashResult> {
     this.#throwIfRestoring();
-    const { hashed, result } = this.#prepareHash(this.#revision);
+    const { hashInput, result } = this.#prepareHash(this.#revision);
     const meta = this.meta.entries('');
-    const hash = hashMeta(await this.#readers.inPieces(hashVersions(hashed)), meta);
+    const hash = hashMeta(await this.#readers.inPieces(hashVersions(hashInput)), meta);
     return { ...result, hash };
   }
 
@@ -342,14 +342,14 @@ export class MvccStore {
   async hashKv(revision: number): Promise<HashResult | StoreError> {
     const error = this.#checkNotRestoring() ?? this.#checkRevision(revision);
     if (error !== undefined) return error;
-    const { hashed, result } = this.#prepareHash(revision === 0 ? this.#revision : revision);
-    return { ...result, hash: await this.#readers.inPieces(hashVersions(hashed)) };
+    const { hashInput, result } = this.#prepareHash(revision === 0 ? this.#revision : revision);
+    return { ...result, hash: await this.#readers.inPieces(hashVersions(hashInput)) };
   }
 
   /** A synchronous hash(), for simulations that compare members at each step. */
-  hashNow(): HashResult {
-    const { hashed, result } = this.#prepareHash(this.#revision);
-    return { ...result, hash: hashMeta(runToCompletion(hashVersions(hashed)), this.meta.entries('')) };
+  hashSync(): HashResult {
+    const { hashInput, result } = this.#prepareHash(this.#revision);
+    return { ...result, hash: hashMeta(runToCompletion(hashVersions(hashInput)), this.meta.entries('')) };
   }
 
   /** Moves bodies out of sparse memory, and lets the backend free space. */
@@ -363,7 +363,7 @@ export class MvccStore {
   async close(reason: string): Promise<void> {
     this.#isClosed = true;
     this.#readers.abortAll();
-    this.hub.close(reason);
+    this.watchHub.close(reason);
     await this.physicallyCompacted();
     await this.#backend.close();
   }
@@ -434,13 +434,13 @@ export class MvccStore {
   }
 
   #prepareHash(revision: number): {
-    readonly hashed: HashedVersions;
+    readonly hashInput: HashedVersions;
     readonly result: Omit<HashResult, 'hash'>;
   } {
     const compactRevision = this.#compactRevision;
     const kept = createHashFilter({ revision, compactRevision, isEmpty: !this.#index.hasKeysAt(revision) });
-    const hashed = { pieces: this.#log.pieces(), kept, readBody: (version: Version) => this.#readBody(version) };
-    return { hashed, result: { revision, compactRevision } };
+    const hashInput = { pieces: this.#log.pieces(), kept, readBody: (version: Version) => this.#readBody(version) };
+    return { hashInput, result: { revision, compactRevision } };
   }
 }
 

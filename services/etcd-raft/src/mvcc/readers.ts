@@ -46,7 +46,7 @@ export class Readers {
   }
 
   /** Resolves when there are no readers, or the state of `generation` was replaced. */
-  async ended(generation: number): Promise<void> {
+  async waitForNoReaders(generation: number): Promise<void> {
     while (this.#readerCount > 0 && generation === this.#generation)
       await new Promise<void>((resolve) => this.#waiters.push(resolve));
   }
@@ -71,7 +71,7 @@ export class Readers {
   }
 
   /** Wraps an iterator so that it counts as a reader until it is exhausted or return() is called. */
-  held(chunks: Iterator<Uint8Array, void, undefined>): IterableIterator<Uint8Array> {
+  holdWhileIterating(chunks: Iterator<Uint8Array, void, undefined>): IterableIterator<Uint8Array> {
     const generation = this.#generation;
     const release = this.hold();
     let isFinished = false;

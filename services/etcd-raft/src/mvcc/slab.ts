@@ -118,7 +118,7 @@ export class Arena {
   free(slab: Slab, bytes: number): void {
     slab.live -= bytes;
     this.#live -= bytes;
-    if (slab.live === 0 && slab !== this.#currentSlab) this.#drop(slab);
+    if (slab.live === 0 && slab !== this.#currentSlab) this.#releaseSlab(slab);
   }
 
   /** Less than half of the slab is in use, so moving the rest costs less memory than it frees. */
@@ -126,7 +126,7 @@ export class Arena {
     return slab !== this.#currentSlab && slab.live * 2 < slab.size;
   }
 
-  get hasSparse(): boolean {
+  get hasSparseSlabs(): boolean {
     for (const slab of this.#slabs) if (this.isSparse(slab)) return true;
     return false;
   }
@@ -156,9 +156,9 @@ export class Arena {
     const currentSlab = this.#currentSlab;
     if (currentSlab !== undefined && currentSlab.used + bytes <= currentSlab.size) return currentSlab;
     if (bytes > sharedBodyBytesMax) return this.#allocateSlab(bytes);
-    const grown = Math.max(slabBytesMin, 2 * (currentSlab?.size ?? 0), 2 * bytes);
-    this.#currentSlab = this.#allocateSlab(Math.min(slabBytesMax, grown));
-    if (currentSlab !== undefined && currentSlab.live === 0) this.#drop(currentSlab);
+    const nextSize = Math.max(slabBytesMin, 2 * (currentSlab?.size ?? 0), 2 * bytes);
+    this.#currentSlab = this.#allocateSlab(Math.min(slabBytesMax, nextSize));
+    if (currentSlab !== undefined && currentSlab.live === 0) this.#releaseSlab(currentSlab);
     return this.#currentSlab;
   }
 
@@ -169,7 +169,7 @@ export class Arena {
     return slab;
   }
 
-  #drop(slab: Slab): void {
+  #releaseSlab(slab: Slab): void {
     if (this.#slabs.delete(slab)) this.#bytes -= slab.size;
   }
 }

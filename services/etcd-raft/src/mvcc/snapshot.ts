@@ -46,22 +46,22 @@ export function* writeSnapshot(
 ): Generator<Uint8Array, void, undefined> {
   let crc = 0;
   /** Writes the header of a frame whose payload is already in the buffer. */
-  const sealFrame = (kind: number, framed: Buffer): Buffer => {
-    framed.writeUInt32BE(framed.byteLength - frameHeaderBytes, 0);
-    framed[8] = kind;
-    framed.writeUInt32BE(crc32c(framed.subarray(8)), 4);
-    crc = crc32c(framed.subarray(4, 8), crc);
-    return framed;
+  const sealFrame = (kind: number, frameBuffer: Buffer): Buffer => {
+    frameBuffer.writeUInt32BE(frameBuffer.byteLength - frameHeaderBytes, 0);
+    frameBuffer[8] = kind;
+    frameBuffer.writeUInt32BE(crc32c(frameBuffer.subarray(8)), 4);
+    crc = crc32c(frameBuffer.subarray(4, 8), crc);
+    return frameBuffer;
   };
-  const frame = (kind: number, payload: Buffer): Buffer =>
+  const buildFrame = (kind: number, payload: Buffer): Buffer =>
     sealFrame(kind, Buffer.concat([Buffer.alloc(frameHeaderBytes), payload]));
   const { revision, compactRevision, appliedIndex } = state;
   yield Buffer.concat([
     magic,
     Buffer.of(formatVersion),
-    frame(kinds.state, encodeDoubles(revision, compactRevision, appliedIndex)),
+    buildFrame(kinds.state, encodeDoubles(revision, compactRevision, appliedIndex)),
   ]);
-  for (const [key, value] of meta) yield frame(kinds.meta, metaPayload(key, value));
+  for (const [key, value] of meta) yield buildFrame(kinds.meta, metaPayload(key, value));
   let versions = 0;
   let framed = Buffer.alloc(0);
   let used = frameHeaderBytes;
@@ -83,7 +83,7 @@ export function* writeSnapshot(
   if (used > frameHeaderBytes) yield sealFrame(kinds.versions, framed.subarray(0, used));
   const crcBytes = Buffer.alloc(4);
   crcBytes.writeUInt32BE(crc);
-  yield frame(kinds.end, Buffer.concat([encodeDoubles(meta.length, versions), crcBytes]));
+  yield buildFrame(kinds.end, Buffer.concat([encodeDoubles(meta.length, versions), crcBytes]));
 }
 
 function encodeDoubles(...values: readonly number[]): Buffer {

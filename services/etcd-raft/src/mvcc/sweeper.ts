@@ -56,7 +56,7 @@ export class Sweeper {
     await readers.nextTurn();
     const steps = log.compact(through, (version) => version.isCompactedAt(through));
     for (;;) {
-      await readers.ended(generation);
+      await readers.waitForNoReaders(generation);
       if (generation !== readers.generation) return;
       const step = steps.next();
       if (step.done === true) break;

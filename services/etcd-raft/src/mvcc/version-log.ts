@@ -45,23 +45,23 @@ export class VersionLog {
   }
 
   /**
-   * Removes the versions that `drops` selects, up to main revision `through`. Each step processes one chunk
+   * Removes the versions that `shouldDrop` selects, up to main revision `through`. Each step processes one chunk
    * and returns the removed versions. Other methods may be called between steps.
    */
   *compact(
     through: number,
-    drops: (version: Version) => boolean,
+    shouldDrop: (version: Version) => boolean,
   ): Generator<readonly Version[], void, undefined> {
     try {
       for (let index = 0; index < this.#chunks.length; index += 1) {
         const chunk = this.#chunks[index] ?? [];
         if ((chunk[0]?.main ?? 0) > through) break;
         const retainedVersions: Version[] = [];
-        const dropped: Version[] = [];
-        for (const version of chunk) (drops(version) ? dropped : retainedVersions).push(version);
-        if (dropped.length > 0) this.#chunks[index] = retainedVersions;
-        this.#length -= dropped.length;
-        yield dropped;
+        const droppedVersions: Version[] = [];
+        for (const version of chunk) (shouldDrop(version) ? droppedVersions : retainedVersions).push(version);
+        if (droppedVersions.length > 0) this.#chunks[index] = retainedVersions;
+        this.#length -= droppedVersions.length;
+        yield droppedVersions;
       }
     } finally {
       this.#merge();

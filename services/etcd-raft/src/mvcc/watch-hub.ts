@@ -63,7 +63,7 @@ interface Group extends WatchFilter {
   readonly identity: string;
   readonly members: Set<Watcher>;
   /** Versions collected by publish(). */
-  gathered: Version[];
+  pendingVersions: Version[];
 }
 
 /**
@@ -73,7 +73,7 @@ interface Group extends WatchFilter {
  */
 export class WatchHub {
   readonly #source: WatchSource;
-  readonly #header: (revision: number) => ResponseHeader;
+  readonly #buildHeader: (revision: number) => ResponseHeader;
   readonly #nextTurn: () => Promise<void>;
   readonly #watchers = new Set<Watcher>();
   readonly #groups = new Map<string, Group>();
@@ -81,16 +81,16 @@ export class WatchHub {
   readonly #groupsByRange = new IntervalIndex<Group>();
   /** The watches that are catching up from history, in round-robin order. */
   readonly #reading = new Set<Watcher>();
-  readonly #future = new Set<Watcher>();
+  readonly #futureWatchers = new Set<Watcher>();
   /** The smallest start of all future watches. */
-  #futureMin = Number.POSITIVE_INFINITY;
+  #futureRevisionMin = Number.POSITIVE_INFINITY;
   #publishedRevision: number;
   #isReading = false;
   #isPaused = false;
 
   constructor({ source, header, nextTurn }: WatchHubOptions) {
     this.#source = source;
-    this.#header = header;
+    this.#buildHeader = header;
     this.#nextTurn = nextTurn;
     this.#publishedRevision = source.revision();
   }
@@ -121,7 +121,7 @@ export class WatchHub {
     this.#watchers.add(watcher);
     this.#resume(watcher);
     return {
-      header: this.#header(revision),
+      header: this.#buildHeader(revision),
       requestProgress: () => {
         watcher.progressRequested = true;
         if (watcher.state === 'synced' || watcher.state === 'future') this.#sendProgress(watcher);
@@ -134,12 +134,12 @@ export class WatchHub {
   publish(): void {
     const revision = this.#source.revision();
     if (revision <= this.#publishedRevision) return;
-    const groups = this.#groups.size === 0 ? [] : this.#gather();
+    const groups = this.#groups.size === 0 ? [] : this.#collectVersions();
     // Copy the members, because a sink may register or cancel watches while it is called.
     const recipients = groups.map((group) => ({ group, members: [...group.members] }));
     this.#publishedRevision = revision;
     for (const { group, members } of recipients) this.#deliverToGroup(group, members);
-    if (this.#futureMin <= revision) this.#wakeFuture();
+    if (this.#futureRevisionMin <= revision) this.#wakeFuture();
   }
 
   /**
@@ -182,15 +182,15 @@ export class WatchHub {
   }
 
   /** Collects the new versions, and returns the groups that receive any. */
-  #gather(): readonly Group[] {
+  #collectVersions(): readonly Group[] {
     const touched: Group[] = [];
-    const gather = (version: Version) => (group: Group) => {
+    const createCollector = (version: Version) => (group: Group) => {
       if (!acceptsEventType(group, version)) return;
-      if (group.gathered.length === 0) touched.push(group);
-      group.gathered.push(version);
+      if (group.pendingVersions.length === 0) touched.push(group);
+      group.pendingVersions.push(version);
     };
     this.#source.visit(this.#publishedRevision + 1, (version) => {
-      const take = gather(version);
+      const take = createCollector(version);
       for (const group of this.#groupsByKey.get(version.name) ?? []) take(group);
       this.#groupsByRange.visit(version.name, take);
       return true;
@@ -199,8 +199,8 @@ export class WatchHub {
   }
 
   #deliverToGroup(group: Group, members: readonly Watcher[]): void {
-    const versions = group.gathered;
-    group.gathered = [];
+    const versions = group.pendingVersions;
+    group.pendingVersions = [];
     for (const { response, start } of this.#responses(group, versions, this.#publishedRevision))
       for (const watcher of members) {
         // A watch that refused a response is no longer synced and must not get the next one.
@@ -214,7 +214,7 @@ export class WatchHub {
     return toResponses(versions, {
       through,
       fragment: filter.fragment,
-      header: this.#header,
+      header: this.#buildHeader,
       toEvent: (version) => this.#source.toEvent(version, filter.prevKv),
     });
   }
@@ -230,11 +230,11 @@ export class WatchHub {
     }
     if (position.main > this.#publishedRevision + 1) {
       watcher.state = 'future';
-      this.#future.add(watcher);
-      this.#futureMin = Math.min(this.#futureMin, position.main);
+      this.#futureWatchers.add(watcher);
+      this.#futureRevisionMin = Math.min(this.#futureRevisionMin, position.main);
     } else {
       watcher.state = 'synced';
-      this.#groupOf(watcher).members.add(watcher);
+      this.#getOrCreateGroup(watcher).members.add(watcher);
     }
     if (watcher.progressRequested) this.#sendProgress(watcher);
   }
@@ -242,7 +242,7 @@ export class WatchHub {
   #sendProgress(watcher: Watcher): void {
     const position =
       watcher.state === 'synced' ? { main: this.#publishedRevision + 1, sub: 0 } : watcher.position;
-    const notice = { header: this.#header(this.#publishedRevision), events: [], fragment: false };
+    const notice = { header: this.#buildHeader(this.#publishedRevision), events: [], fragment: false };
     watcher.progressRequested = false;
     if (watcher.sink.deliver(notice) || watcher.state === 'ended') return;
     watcher.progressRequested = true;
@@ -264,9 +264,9 @@ export class WatchHub {
   }
 
   #wakeFuture(): void {
-    this.#futureMin = Number.POSITIVE_INFINITY;
-    for (const watcher of [...this.#future]) {
-      this.#future.delete(watcher);
+    this.#futureRevisionMin = Number.POSITIVE_INFINITY;
+    for (const watcher of [...this.#futureWatchers]) {
+      this.#futureWatchers.delete(watcher);
       this.#resume(watcher);
     }
   }
@@ -305,7 +305,7 @@ export class WatchHub {
       this.#cancel(watcher, { compactRevision: Math.max(1, compactRevision), message });
       return 1;
     }
-    const { versions, through, visited } = this.#history(watcher);
+    const { versions, through, visited } = this.#readHistory(watcher);
     for (const { response, start } of this.#responses(watcher.filter, versions, through)) {
       watcher.idle = false;
       if (!watcher.sink.deliver(response)) {
@@ -320,7 +320,7 @@ export class WatchHub {
   }
 
   /** Returns the watch's versions from its position on, in whole revisions up to `through`. */
-  #history(watcher: Watcher): {
+  #readHistory(watcher: Watcher): {
     readonly versions: readonly Version[];
     readonly through: number;
     readonly visited: number;
@@ -352,10 +352,10 @@ export class WatchHub {
     return { versions, through, visited };
   }
 
-  #groupOf({ identity, filter }: Watcher): Group {
+  #getOrCreateGroup({ identity, filter }: Watcher): Group {
     const existingGroup = this.#groups.get(identity);
     if (existingGroup !== undefined) return existingGroup;
-    const group: Group = { ...filter, identity, members: new Set(), gathered: [] };
+    const group: Group = { ...filter, identity, members: new Set(), pendingVersions: [] };
     this.#groups.set(identity, group);
     if (group.isSingle)
       this.#groupsByKey.set(group.low, [...(this.#groupsByKey.get(group.low) ?? []), group]);
@@ -363,10 +363,10 @@ export class WatchHub {
     return group;
   }
 
-  /** Removes the watch from its group, and from `#reading` and `#future`. */
+  /** Removes the watch from its group, and from `#reading` and `#futureWatchers`. */
   #detach(watcher: Watcher): void {
     this.#reading.delete(watcher);
-    this.#future.delete(watcher);
+    this.#futureWatchers.delete(watcher);
     const group = this.#groups.get(watcher.identity);
     if (group === undefined || !group.members.delete(watcher) || group.members.size > 0) return;
     this.#groups.delete(group.identity);

@@ -126,20 +126,20 @@ export class Transaction {
     }
   }
 
-  holds(compare: Compare): boolean {
+  evaluateCompare(compare: Compare): boolean {
     const range = nameRange(compare);
     if (range === undefined) {
       const version = this.#target.currentVersion(keyName(compare.key));
       return compareHolds(compare, version === undefined ? undefined : this.#target.toKv(version));
     }
     let hasKeys = false;
-    let holds = true;
+    let allMatch = true;
     this.#target.visit(range, (version) => {
       hasKeys = true;
-      holds = compareHolds(compare, this.#target.toKv(version));
-      return holds;
+      allMatch = compareHolds(compare, this.#target.toKv(version));
+      return allMatch;
     });
-    return hasKeys ? holds : compareHolds(compare, undefined);
+    return hasKeys ? allMatch : compareHolds(compare, undefined);
   }
 
   /** Checks a put against the current state. */
@@ -213,7 +213,7 @@ type TakenBranches = Map<TxnRequest, boolean>;
 function chooseBranches(request: TxnRequest, transaction: Transaction, branches: TakenBranches): void {
   branches.set(
     request,
-    request.compare.every((compare) => transaction.holds(compare)),
+    request.compare.every((compare) => transaction.evaluateCompare(compare)),
   );
   for (const operation of takenBranch(request, branches))
     if (operation.type === 'txn') chooseBranches(operation, transaction, branches);

@@ -5,25 +5,25 @@ type AppendMessage = RaftMessage & { type: 'appendEntries' };
 type Reply = RaftMessage & { type: 'appendReply' };
 
 export type AppendOutcome =
-  | { readonly ok: true; readonly matchIndex: number; readonly firstNew: number }
+  | { readonly ok: true; readonly matchIndex: number; readonly firstNewIndex: number }
   | Pick<Reply & { ok: false }, 'ok' | 'rejectedIndex' | 'hintIndex' | 'hintTerm'>;
 
 /**
  * Adds the entries of an AppendEntries message to a follower's log (Raft paper, figure 2: AppendEntries RPC,
- * receiver). Entries from `firstNew` on still have to be written to this member's disk.
+ * receiver). Entries from `firstNewIndex` on still have to be written to this member's disk.
  */
 export function appendToFollower(
   log: RaftLog,
   { prevIndex, prevTerm, entries, commit }: AppendMessage,
 ): AppendOutcome {
   // A stale message: it starts before the commit index, so reply with that index instead.
-  if (prevIndex < log.commit) return { ok: true, matchIndex: log.commit, firstNew: log.lastIndex + 1 };
+  if (prevIndex < log.commit) return { ok: true, matchIndex: log.commit, firstNewIndex: log.lastIndex + 1 };
   if (log.termAt(prevIndex) !== prevTerm) {
     const hintIndex = log.lastIndexNotAfter(Math.min(prevIndex, log.lastIndex), prevTerm);
     return { ok: false, rejectedIndex: prevIndex, hintIndex, hintTerm: log.termAt(hintIndex) ?? 0 };
   }
-  const firstNew = log.merge(entries);
+  const firstNewIndex = log.merge(entries);
   const matchIndex = prevIndex + entries.length;
   log.commit = Math.max(log.commit, Math.min(commit, matchIndex));
-  return { ok: true, matchIndex, firstNew };
+  return { ok: true, matchIndex, firstNewIndex };
 }

@@ -3,8 +3,8 @@ import type { Configuration } from '../contract.js';
 import { isVoter, membersOf } from './configuration.js';
 import type { Core } from './core.js';
 
-export function votersExcept(configuration: Configuration, excluded: MemberId): MemberId[] {
-  return membersOf(configuration).filter((member) => member !== excluded && isVoter(configuration, member));
+export function votersExcept(configuration: Configuration, excludedId: MemberId): MemberId[] {
+  return membersOf(configuration).filter((member) => member !== excludedId && isVoter(configuration, member));
 }
 
 /**

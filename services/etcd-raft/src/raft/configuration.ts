@@ -47,12 +47,12 @@ export function changed(current: Configuration, changes: readonly MembershipChan
     }
   }
   if (voters.size === 0) throw new InvalidMembershipChangeError('no voter would be left');
-  const differing = [...new Set([...voters, ...current.voters])].filter(
+  const changedVoters = [...new Set([...voters, ...current.voters])].filter(
     (id) => voters.has(id) !== current.voters.includes(id),
   );
   return {
     voters: [...voters].sort(),
-    votersOutgoing: differing.length > 1 ? current.voters : [],
+    votersOutgoing: changedVoters.length > 1 ? current.voters : [],
     learners: [...learners].sort(),
   };
 }

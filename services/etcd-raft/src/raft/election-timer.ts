@@ -10,7 +10,7 @@ const staggerTicks = 4;
 export class ElectionTimer {
   readonly #core: Core;
   /** Ticks since the member last heard from a leader, voted or changed its role. */
-  elapsed = 0;
+  elapsedTicks = 0;
   #timeout = 0;
   /**
    * True if there is probably no leader: this member has heard from none since its start, the leader's
@@ -37,21 +37,21 @@ export class ElectionTimer {
 
   /** Ticks until the member starts an election; 0 or less if it is due. */
   get remainingTicks(): number {
-    return this.#timeout - this.elapsed;
+    return this.#timeout - this.elapsedTicks;
   }
 
   /** Restarts the timer after a change of role, and perhaps of term. */
   restart(isNewTerm: boolean): void {
     this.#isVoting = this.#isLeaderless && (this.#isVoting || isNewTerm);
-    this.elapsed = 0;
-    this.draw();
+    this.elapsedTicks = 0;
+    this.randomizeTimeout();
   }
 
   leaderHeard(): void {
-    this.elapsed = 0;
+    this.elapsedTicks = 0;
     if (!this.#isLeaderless) return;
     this.#isLeaderless = false;
-    this.draw();
+    this.randomizeTimeout();
   }
 
   /**
@@ -74,14 +74,14 @@ export class ElectionTimer {
    * the next tick.
    */
   staggerElection(rank: number): void {
-    this.#timeout = this.elapsed + 1 + rank * staggerTicks;
+    this.#timeout = this.elapsedTicks + 1 + rank * staggerTicks;
   }
 
   /**
    * Picks a new random timeout, so that two members whose elections collided are unlikely to collide again
    * (paper, 5.2).
    */
-  draw(): void {
+  randomizeTimeout(): void {
     const { electionTicks, config } = this.#core;
     const [ticksMin, width] = !this.#isLeaderless
       ? [electionTicks, electionTicks]
@@ -92,6 +92,6 @@ export class ElectionTimer {
   }
 
   toJSON(): unknown {
-    return [this.elapsed, this.#timeout, this.#isLeaderless, this.#isVoting];
+    return [this.elapsedTicks, this.#timeout, this.#isLeaderless, this.#isVoting];
   }
 }

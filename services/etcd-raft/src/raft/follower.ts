@@ -1,35 +1,35 @@
 import { appendToFollower } from './append.js';
 import type { Core } from './core.js';
-import type { Handover } from './handover.js';
+import type { ReadyTracker } from './handover.js';
 import type { RaftMessage } from './types.js';
 
 /** The follower's side of replication (paper, section 5.3). All messages are from the current leader. */
 export class Follower {
   readonly #core: Core;
-  readonly #handover: Handover;
+  readonly #readyTracker: ReadyTracker;
   /**
    * The leader numbers its heartbeats in rounds, and needs one reply per round. This is the latest round that
    * was acknowledged in this term.
    */
   #acknowledgedRound = 0;
 
-  constructor(core: Core, handover: Handover) {
+  constructor(core: Core, readyTracker: ReadyTracker) {
     this.#core = core;
-    this.#handover = handover;
+    this.#readyTracker = readyTracker;
   }
 
   handleAppend(message: RaftMessage & { type: 'appendEntries' }): void {
-    if (this.#handover.restoring) return; // Drop the message: a snapshot is replacing the log.
+    if (this.#readyTracker.restoring) return; // Drop the message: a snapshot is replacing the log.
     const outcome = appendToFollower(this.#core.log, message);
     if (!outcome.ok) {
       this.#core.send(message.from, { type: 'appendReply', ...outcome });
       return;
     }
-    this.#handover.replacedFrom(outcome.firstNew);
+    this.#readyTracker.replacedFrom(outcome.firstNewIndex);
     this.#core.send(message.from, { type: 'appendReply', ok: true, matchIndex: outcome.matchIndex });
   }
 
-  heartbeat({ from, commit, round }: RaftMessage & { type: 'heartbeat' }): void {
+  handleHeartbeat({ from, commit, round }: RaftMessage & { type: 'heartbeat' }): void {
     this.commit(commit);
     if (round === this.#acknowledgedRound) return;
     this.#acknowledgedRound = round;
@@ -41,7 +41,7 @@ export class Follower {
     // The leader only reports entries as committed that this member has acknowledged. Cap the index anyway,
     // in case this member's disk has lost entries since then.
     const index = Math.min(leaderCommit, log.lastIndex);
-    if (index > log.commit && !this.#handover.restoring) log.commit = index;
+    if (index > log.commit && !this.#readyTracker.restoring) log.commit = index;
   }
 
   termChanged(): void {

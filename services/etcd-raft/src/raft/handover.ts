@@ -5,7 +5,7 @@ import type { HardState, Ready } from './types.js';
  * Raft does no I/O itself: it hands work to its caller in batches called Ready, as in etcd. This class tracks
  * which entries were already handed out to be persisted and applied, and selects those for the next Ready.
  */
-export class Handover {
+export class ReadyTracker {
   readonly #log: RaftLog;
   #hardState: HardState;
   /** Index of the last entry handed out to be written. */
@@ -62,9 +62,9 @@ export class Handover {
     this.#writingIndex = Math.min(this.#writingIndex, index - 1);
   }
 
-  isEmpty(hardState: HardState, diskFree: boolean): boolean {
+  isEmpty(hardState: HardState, isDiskIdle: boolean): boolean {
     const toPersist = this.#writingIndex < this.#log.lastIndex || this.#hasChanged(hardState);
-    return !(diskFree && toPersist) && this.#maxAppliableIndex() <= this.#applyingIndex;
+    return !(isDiskIdle && toPersist) && this.#maxAppliableIndex() <= this.#applyingIndex;
   }
 
   takeToPersist(hardState: HardState): Pick<Ready, 'hardState' | 'entries'> {

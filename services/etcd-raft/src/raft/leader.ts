@@ -118,11 +118,11 @@ export class Leader {
    */
   heardFromQuorum(): boolean {
     const { id, quorum } = this.#core;
-    const heard = quorum.outcome(
+    const outcome = quorum.outcome(
       (member) => member === id || this.#progress.get(member)?.recentActive === true,
     );
     for (const progress of this.#progress.values()) progress.quorumChecked();
-    return heard === 'won';
+    return outcome === 'won';
   }
 
   /* ------------------------------------------------------------ proposals */
@@ -349,13 +349,13 @@ export class Leader {
     return false;
   }
 
-  heartbeatReply(message: RaftMessage & { type: 'heartbeatReply' }): void {
+  handleHeartbeatReply(message: RaftMessage & { type: 'heartbeatReply' }): void {
     const progress = this.#progress.get(message.from);
     if (progress === undefined) return;
     const { log } = this.#core;
     progress.recentActive = true;
     progress.round = Math.max(progress.round, message.round);
-    progress.heartbeatAcknowledged();
+    progress.recordHeartbeatAck();
     // All entries were sent, but not all were acknowledged: the last message may be lost. An empty
     // AppendEntries detects that, since the follower rejects it if entries before it are missing.
     const allSent = progress.state === 'replicate' && progress.next > log.lastIndex;
@@ -429,12 +429,12 @@ export class Leader {
     if (isJoint(configuration) || !isVoter(configuration, id)) return false;
     if (!isVoter(configuration, member)) return true;
     let aheadCount = 0;
-    let earlier = true; // Among equally advanced members, earlier ones count as needed.
+    let precedesMember = true; // Among equally advanced members, earlier ones count as needed.
     for (const [other, { match }] of this.#progress) {
-      if (other === member) earlier = false;
+      if (other === member) precedesMember = false;
       else if (
         isVoter(configuration, other) &&
-        (match > memberProgress.match || (earlier && match === memberProgress.match))
+        (match > memberProgress.match || (precedesMember && match === memberProgress.match))
       )
         aheadCount += 1;
     }

@@ -9,8 +9,8 @@ export interface LogBase {
 }
 
 /** Throws if an invariant of Raft is broken. The error is fatal: the process must exit. */
-export function assertRaft(holds: boolean, message: string): asserts holds {
-  if (!holds) throw new Error(`raft invariant broken: ${message}`);
+export function assertRaft(condition: boolean, message: string): asserts condition {
+  if (!condition) throw new Error(`raft invariant broken: ${message}`);
 }
 
 /**
@@ -132,7 +132,7 @@ export class RaftLog {
   }
 
   /** Growth since the log was last compacted. */
-  get grownBytes(): number {
+  get bytesSinceCompaction(): number {
     return this.#bytes - this.#retainedBytes;
   }
 

@@ -32,8 +32,8 @@ export class Outbox {
    * Whether take() would return nothing. Messages that wait for a disk write only count if no write is in
    * progress.
    */
-  isEmpty(diskFree: boolean): boolean {
-    const deferredCount = diskFree ? this.#messagesAfterPersist.length : 0;
+  isEmpty(isDiskIdle: boolean): boolean {
+    const deferredCount = isDiskIdle ? this.#messagesAfterPersist.length : 0;
     return (
       this.#messages.length + deferredCount + this.#readStates.length + this.#snapshotsWanted.length === 0
     );
@@ -65,15 +65,15 @@ export class Outbox {
    * Takes the collected messages. While a write is in progress, messages that confirm durable state stay,
    * because that state is part of the next write.
    */
-  take(diskFree: boolean): Outgoing {
+  take(isDiskIdle: boolean): Outgoing {
     const outgoing = {
       messages: this.#messages,
-      messagesAfterPersist: diskFree ? this.#messagesAfterPersist : [],
+      messagesAfterPersist: isDiskIdle ? this.#messagesAfterPersist : [],
       readStates: this.#readStates,
       snapshotsWanted: this.#snapshotsWanted,
     };
     this.#messages = [];
-    if (diskFree) this.#messagesAfterPersist = [];
+    if (isDiskIdle) this.#messagesAfterPersist = [];
     this.#readStates = [];
     this.#snapshotsWanted = [];
     return outgoing;

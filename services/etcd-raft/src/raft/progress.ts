@@ -108,7 +108,7 @@ export class Progress {
    * After a heartbeat reply, a probe that may be lost is sent again, and a full
    * window gets room for one message.
    */
-  heartbeatAcknowledged(): void {
+  recordHeartbeatAck(): void {
     this.#probing = false;
     if (this.state === 'replicate' && this.paused) this.#inflightBytes -= this.#inflight.shift()?.bytes ?? 0;
   }

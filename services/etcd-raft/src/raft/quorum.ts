@@ -35,8 +35,8 @@ function reachedByMajority(voters: readonly MemberId[], levelOf: (member: Member
 
 function majority(voters: readonly MemberId[], voteOf: (member: MemberId) => boolean | undefined): Outcome {
   const needed = Math.floor(voters.length / 2) + 1;
-  const granted = voters.filter((member) => voteOf(member) === true).length;
+  const grantedCount = voters.filter((member) => voteOf(member) === true).length;
   const refusedCount = voters.filter((member) => voteOf(member) === false).length;
-  if (granted >= needed) return 'won';
+  if (grantedCount >= needed) return 'won';
   return refusedCount > voters.length - needed ? 'lost' : 'open';
 }

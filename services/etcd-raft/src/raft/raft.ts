@@ -5,7 +5,7 @@ import { isVoter } from './configuration.js';
 import { Core } from './core.js';
 import { ElectionTimer } from './election-timer.js';
 import { Follower } from './follower.js';
-import { Handover } from './handover.js';
+import { ReadyTracker } from './handover.js';
 import { Leader, type MembershipOutcome, type ProposalOutcome } from './leader.js';
 import { assertRaft, type RaftLog } from './log.js';
 import type { Progress } from './progress.js';
@@ -23,10 +23,10 @@ import type { HardState, RaftConfig, RaftMessage, Ready, Role, SnapshotMetadata 
 export class Raft {
   readonly #core: Core;
   #leading: Leader | undefined;
-  readonly #following: Follower;
+  readonly #followerState: Follower;
   readonly #timer: ElectionTimer;
   #votes = new Map<MemberId, boolean>();
-  readonly #handover: Handover;
+  readonly #readyTracker: ReadyTracker;
   /** The disk does not respond, so this member must not lead. */
   #isDiskStalled = false;
   /**
@@ -41,8 +41,8 @@ export class Raft {
   ) {
     this.#core = new Core(config, saved);
     this.#timer = new ElectionTimer(this.#core);
-    this.#handover = new Handover(this.log, saved.hardState);
-    this.#following = new Follower(this.#core, this.#handover);
+    this.#readyTracker = new ReadyTracker(this.log, saved.hardState);
+    this.#followerState = new Follower(this.#core, this.#readyTracker);
     this.#mayHaveHeardLeader = config.leaseMs > 0 && saved.hardState.term > 0;
     this.#becomeFollower(this.term, undefined);
   }
@@ -101,14 +101,14 @@ export class Raft {
   get ticksUntilDue(): number {
     const { electionTicks } = this.#core;
     if (this.#leading !== undefined)
-      return Math.max(1, Math.min(electionTicks - this.#timer.elapsed, this.#leading.ticksUntilDue));
+      return Math.max(1, Math.min(electionTicks - this.#timer.elapsedTicks, this.#leading.ticksUntilDue));
     const { remainingTicks } = this.#timer;
     return remainingTicks > 0 ? remainingTicks : this.#mayCampaign() ? 1 : electionTicks;
   }
 
   /** Ticks since the member last heard from a leader, voted or changed its role. */
   get electionElapsed(): number {
-    return this.#timer.elapsed;
+    return this.#timer.elapsedTicks;
   }
 
   /**
@@ -128,26 +128,26 @@ export class Raft {
       this.#leading,
       this.#timer,
       [...this.#votes].sort(),
-      this.#handover,
+      this.#readyTracker,
       this.#isDiskStalled,
       this.#mayHaveHeardLeader,
-      this.#following,
+      this.#followerState,
     ];
   }
 
   /* ------------------------------------------------------------ inputs */
 
   tick(): void {
-    this.#timer.elapsed += 1;
-    if (this.#timer.elapsed >= this.#core.electionTicks) this.#mayHaveHeardLeader = false;
+    this.#timer.elapsedTicks += 1;
+    if (this.#timer.elapsedTicks >= this.#core.electionTicks) this.#mayHaveHeardLeader = false;
     if (this.#leading === undefined) {
       if (this.#timer.remainingTicks > 0 || !this.#mayCampaign()) return;
       this.#timer.leaderUnresponsive();
       this.#campaign('preVote');
       return;
     }
-    if (this.#timer.elapsed >= this.#core.electionTicks) {
-      this.#timer.elapsed = 0;
+    if (this.#timer.elapsedTicks >= this.#core.electionTicks) {
+      this.#timer.elapsedTicks = 0;
       if (!this.#leading.heardFromQuorum()) {
         this.#becomeFollower(this.term, undefined);
         return;
@@ -225,7 +225,7 @@ export class Raft {
    */
   applyConfiguration(configuration: Configuration): void {
     this.#core.setConfiguration(configuration);
-    this.#handover.onConfigurationApplied();
+    this.#readyTracker.onConfigurationApplied();
     this.#leading?.onConfigurationApplied();
   }
 
@@ -234,13 +234,13 @@ export class Raft {
    * finished, or exit the process.
    */
   beginRestore(): void {
-    this.#handover.beginRestore();
+    this.#readyTracker.beginRestore();
   }
 
   /** The state machine has loaded a leader's snapshot, and the snapshot is on disk. */
   restored(snapshot: SnapshotMetadata): void {
     this.log.reset(snapshot);
-    this.#handover.restored(snapshot.index);
+    this.#readyTracker.restored(snapshot.index);
     this.#core.setConfiguration(snapshot.configuration);
   }
 
@@ -285,7 +285,7 @@ export class Raft {
   /**
    * A member whose disk does not respond gives up leadership, and starts no election until the disk recovers.
    */
-  diskStalled(stalled: boolean): void {
+  setDiskStalled(stalled: boolean): void {
     this.#isDiskStalled = stalled;
     if (stalled && this.role !== 'follower') this.#becomeFollower(this.term, undefined);
   }
@@ -293,22 +293,22 @@ export class Raft {
   setTicks({ electionTicks, heartbeatTicks }: Pick<RaftConfig, 'electionTicks' | 'heartbeatTicks'>): void {
     this.#core.electionTicks = electionTicks;
     this.#core.heartbeatTicks = heartbeatTicks;
-    this.#timer.draw();
+    this.#timer.randomizeTimeout();
   }
 
   /**
-   * Returns the messages to send and the entries to persist and apply. `diskFree` is false while an earlier
+   * Returns the messages to send and the entries to persist and apply. `isDiskIdle` is false while an earlier
    * Ready is being written; then the result has nothing to write and no `messagesAfterPersist`.
    */
-  takeReady(diskFree: boolean): Ready {
-    const { messages, messagesAfterPersist, readStates, snapshotsWanted } = this.#core.outbox.take(diskFree);
-    const { hardState, entries } = diskFree ? this.#handover.takeToPersist(this.hardState) : nothingToPersist;
-    const committed = this.#handover.takeCommitted();
+  takeReady(isDiskIdle: boolean): Ready {
+    const { messages, messagesAfterPersist, readStates, snapshotsWanted } = this.#core.outbox.take(isDiskIdle);
+    const { hardState, entries } = isDiskIdle ? this.#readyTracker.takeToPersist(this.hardState) : nothingToPersist;
+    const committed = this.#readyTracker.takeCommitted();
     return { messages, hardState, entries, messagesAfterPersist, committed, readStates, snapshotsWanted };
   }
 
-  hasReady(diskFree: boolean): boolean {
-    return !this.#core.outbox.isEmpty(diskFree) || !this.#handover.isEmpty(this.hardState, diskFree);
+  hasReady(isDiskIdle: boolean): boolean {
+    return !this.#core.outbox.isEmpty(isDiskIdle) || !this.#readyTracker.isEmpty(this.hardState, isDiskIdle);
   }
 
   /* ------------------------------------------------------------ terms */
@@ -321,8 +321,8 @@ export class Raft {
         // A member that returns after a partition, or that was removed, must not depose a leader that others
         // still hear from (dissertation, 4.2.3), unless that leader requested the election (3.10).
         const isTransfer = message.type === 'requestVote' && message.transfer;
-        const heard = this.leader !== undefined || this.#mayHaveHeardLeader;
-        if (heard && !isTransfer && this.#timer.elapsed < this.#core.electionTicks) return false;
+        const hasHeardLeader = this.leader !== undefined || this.#mayHaveHeardLeader;
+        if (hasHeardLeader && !isTransfer && this.#timer.elapsedTicks < this.#core.electionTicks) return false;
         if (message.type === 'requestVote') this.#becomeFollower(message.term, undefined);
         else replyToPreVote(this.#core, message);
         return message.type === 'requestVote';
@@ -353,7 +353,7 @@ export class Raft {
         this.#core.send(message.from, { type: 'preVoteReply', granted: false });
         break;
       case 'requestVote':
-        if (replyToVote(this.#core, message)) this.#timer.elapsed = 0;
+        if (replyToVote(this.#core, message)) this.#timer.elapsedTicks = 0;
         break;
       case 'preVoteReply':
         if (this.role === 'preCandidate') this.#countVote(message.from, message.granted);
@@ -363,21 +363,21 @@ export class Raft {
         break;
       case 'appendEntries':
         this.#followLeader(message.from);
-        this.#following.handleAppend(message);
+        this.#followerState.handleAppend(message);
         break;
       case 'heartbeat':
         this.#followLeader(message.from);
-        this.#following.heartbeat(message);
+        this.#followerState.handleHeartbeat(message);
         break;
       case 'commit':
         this.#followLeader(message.from);
-        this.#following.commit(message.commit);
+        this.#followerState.commit(message.commit);
         break;
       case 'appendReply':
         this.#leading?.handleAppendReply(message);
         break;
       case 'heartbeatReply':
-        this.#leading?.heartbeatReply(message);
+        this.#leading?.handleHeartbeatReply(message);
         break;
       case 'readIndex':
         this.#leading?.requestRead(message.context, message.from);
@@ -408,7 +408,7 @@ export class Raft {
    * is two changes old (docs/design/raft.md).
    */
   #mayCampaign(): boolean {
-    if (this.#handover.restoring || this.#isDiskStalled || !isVoter(this.configuration, this.id))
+    if (this.#readyTracker.restoring || this.#isDiskStalled || !isVoter(this.configuration, this.id))
       return false;
     const { applied, commit } = this.log;
     return !this.log.entriesBetween(applied + 1, commit).some((entry) => entry.type === 'configuration');
@@ -466,7 +466,7 @@ export class Raft {
 
   #reset(role: Role, term: number): void {
     this.#timer.restart(term !== this.term);
-    if (term !== this.term) this.#following.termChanged();
+    if (term !== this.term) this.#followerState.termChanged();
     this.#core.role = role;
     this.#core.term = term;
     this.#votes = new Map();

@@ -68,11 +68,11 @@ export function openSoloServer(
   telemetry: Telemetry,
 ): { readonly server: EtcdServer; readonly snapshots: SoloSnapshots; close(): Promise<void> } {
   const memberRecord = newCluster({ name: 'solo', initialCluster: { solo: { host: world.host, port: 1 } } });
-  const { state, header, follow } = openState(world, memberRecord, new MemoryBackend());
+  const { state, header, trackStatus } = openState(world, memberRecord, new MemoryBackend());
   const node = new SoloNode(memberRecord.id, state);
   const bootstrap = bootstrapOf(memberRecord);
   if (bootstrap !== undefined) node.bootstrap(bootstrap.configuration, bootstrap.context);
-  follow(node);
+  trackStatus(node);
   const links = new PeerLinks({ world, telemetry, links: createLinks() }, noTls);
   const etcd = createEtcdServer({
     world,

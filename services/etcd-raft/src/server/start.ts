@@ -117,7 +117,7 @@ export async function startMember(
   const context = { world, telemetry, links };
   const { record, knownMembers } = await resolveIdentity(context, config);
   const backend = (await config.openBackend?.(`${config.dataDirectory}/state`)) ?? new MemoryBackend();
-  const { state, header, follow, leader } = openState(world, record, backend);
+  const { state, header, trackStatus, leader } = openState(world, record, backend);
   const { transport, peers } = connectToPeers(context, tls, record, state, knownMembers);
   let onDiskFailure: (error: Error) => void = () => undefined;
   const failed = new Promise<Error>((resolve) => {
@@ -139,7 +139,7 @@ export async function startMember(
     await Promise.all([transport.close(), peers.close(), state.store.close('etcdserver: server stopped')]);
     throw error;
   });
-  follow(node);
+  trackStatus(node);
   const etcd = createEtcdServer({
     world,
     telemetry,

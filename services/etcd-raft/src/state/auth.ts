@@ -52,7 +52,7 @@ export class AuthStore {
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
   readonly #permissionsByUser = new Map<string, RangePermissions>();
-  #enabled = false;
+  #isEnabled = false;
   #revision = 1;
   #tokenKey: Uint8Array = new Uint8Array(0);
 
@@ -61,7 +61,7 @@ export class AuthStore {
   }
 
   get enabled(): boolean {
-    return this.#enabled;
+    return this.#isEnabled;
   }
 
   get revision(): number {
@@ -80,7 +80,7 @@ export class AuthStore {
     const meta = this.#meta();
     const state = meta.get(stateKey);
     const reader = state === undefined ? undefined : new ByteReader(state);
-    this.#enabled = reader?.flags(1) === 1;
+    this.#isEnabled = reader?.flags(1) === 1;
     this.#revision = reader?.uint() ?? 1;
     this.#tokenKey = new Uint8Array(reader?.bytes() ?? []);
     for (const [key, value] of meta.entries(userPrefix)) {
@@ -99,7 +99,7 @@ export class AuthStore {
     readonly revision: number;
     readonly tokenKey: Uint8Array;
   }): void {
-    this.#enabled = state.enabled;
+    this.#isEnabled = state.enabled;
     this.#revision = Math.max(1, state.revision);
     this.#tokenKey = new Uint8Array(state.tokenKey);
     this.#saveState();
@@ -150,7 +150,7 @@ export class AuthStore {
    * request is internal.
    */
   #resolveUser(principal: Principal): { readonly user: User | undefined } | { readonly error: StoreError } {
-    if (!this.#enabled || principal.internal) return { user: undefined };
+    if (!this.#isEnabled || principal.internal) return { user: undefined };
     if (principal.user === undefined || principal.user === '') return { error: storeError('userEmpty') };
     if (principal.authRevision < this.#revision) return { error: storeError('authOldRevision') };
     const user = this.#users.get(principal.user);
@@ -198,19 +198,19 @@ export class AuthStore {
   }
 
   #enable(tokenKey: Uint8Array): StoreError | undefined {
-    if (this.#enabled) return undefined;
+    if (this.#isEnabled) return undefined;
     const root = this.#users.get(rootName);
     if (root === undefined) return storeError('rootUserMissing');
     if (!isRoot(root)) return storeError('rootRoleMissing');
-    this.#enabled = true;
+    this.#isEnabled = true;
     this.#tokenKey = new Uint8Array(tokenKey);
     this.#saveState();
     return undefined;
   }
 
   #disable(): undefined {
-    if (!this.#enabled) return;
-    this.#enabled = false;
+    if (!this.#isEnabled) return;
+    this.#isEnabled = false;
     this.#bumpRevision();
   }
 
@@ -226,7 +226,7 @@ export class AuthStore {
   }
 
   #userDelete(name: string): StoreError | undefined {
-    if (this.#enabled && name === rootName) return invalidManagement();
+    if (this.#isEnabled && name === rootName) return invalidManagement();
     if (!this.#users.delete(name)) return storeError('userNotFound');
     this.#meta().delete(userPrefix + name);
     this.#bumpRevision();
@@ -268,12 +268,12 @@ export class AuthStore {
     readonly user: string;
     readonly role: string;
   }): StoreError | undefined {
-    if (this.#enabled && name === rootName && role === rootName) return invalidManagement();
+    if (this.#isEnabled && name === rootName && role === rootName) return invalidManagement();
     const user = this.#users.get(name);
     if (user === undefined) return storeError('userNotFound');
     if (!user.roles.includes(role)) return storeError('roleNotGranted');
     this.#bumpRevision();
-    this.#saveUser({ ...user, roles: user.roles.filter((granted) => granted !== role) });
+    this.#saveUser({ ...user, roles: user.roles.filter((grantedRole) => grantedRole !== role) });
     return undefined;
   }
 
@@ -286,7 +286,7 @@ export class AuthStore {
   }
 
   #roleDelete(name: string): StoreError | undefined {
-    if (this.#enabled && name === rootName) return invalidManagement();
+    if (this.#isEnabled && name === rootName) return invalidManagement();
     if (!this.#roles.delete(name)) return storeError('roleNotFound');
     this.#meta().delete(rolePrefix + name);
     for (const user of this.#users.values())
@@ -303,7 +303,7 @@ export class AuthStore {
     const role = this.#roles.get(operation.role);
     if (role === undefined) return storeError('roleNotFound');
     const permission = copyPermission(operation.permission);
-    const otherPermissions = role.permissions.filter((granted) => !sameRange(granted, permission));
+    const otherPermissions = role.permissions.filter((grant) => !sameRange(grant, permission));
     this.#bumpRevision();
     const permissions = [...otherPermissions, permission].sort(compareRanges);
     this.#saveRole({ ...role, permissions });
@@ -315,7 +315,7 @@ export class AuthStore {
   ): StoreError | undefined {
     const role = this.#roles.get(operation.role);
     if (role === undefined) return storeError('roleNotFound');
-    const permissions = role.permissions.filter((granted) => !sameRange(granted, operation));
+    const permissions = role.permissions.filter((grant) => !sameRange(grant, operation));
     if (permissions.length === role.permissions.length) return storeError('permissionNotGranted');
     this.#bumpRevision();
     this.#saveRole({ ...role, permissions });
@@ -329,7 +329,7 @@ export class AuthStore {
   }
 
   #saveState(): void {
-    const writer = new ByteWriter(64).u8(this.#enabled ? 1 : 0).uint(this.#revision);
+    const writer = new ByteWriter(64).u8(this.#isEnabled ? 1 : 0).uint(this.#revision);
     this.#meta().put(stateKey, writer.bytes(this.#tokenKey).finish());
   }
 

@@ -15,8 +15,8 @@ export function sampledTraceOf(data: Uint8Array): Traceparent | undefined {
   if (((data[flagsOffset] ?? 0) & traceFlag) === 0 || data[lengthAt] !== traceLength) return undefined;
   // The sampled flag is the lowest bit of the last hex digit. Return early for '0' (0x30), the common case,
   // to avoid creating a string.
-  const digit = data[traceAt + traceLength - 1] ?? 0;
-  if (digit === 0x30) return undefined;
+  const lastDigit = data[traceAt + traceLength - 1] ?? 0;
+  if (lastDigit === 0x30) return undefined;
   const traceparent = Buffer.from(data.buffer, data.byteOffset + traceAt, traceLength).toString('latin1');
   return isSampled(traceparent) ? traceparent : undefined;
 }

@@ -47,18 +47,18 @@ export class ExpiryQueue<T> {
    * returned once more after `retryMs`.
    */
   take(nowMs: number, max: number, retryMs: number): readonly T[] {
-    const due: Item<T>[] = [];
+    const dueItems: Item<T>[] = [];
     for (;;) {
       const top = this.#heap.peek();
-      if (top === undefined || top.atMs > nowMs || due.length >= max) break;
+      if (top === undefined || top.atMs > nowMs || dueItems.length >= max) break;
       this.#heap.pop();
-      if (this.#scheduledItems.get(top.id) === top) due.push(top);
+      if (this.#scheduledItems.get(top.id) === top) dueItems.push(top);
     }
-    for (const item of due) {
+    for (const item of dueItems) {
       if (!this.#taken.has(item.id)) this.#taken.set(item.id, item);
       this.#insert({ id: item.id, atMs: nowMs + retryMs });
     }
-    return due.map(({ id }) => id);
+    return dueItems.map(({ id }) => id);
   }
 
   #insert(item: Item<T>): void {

@@ -209,8 +209,8 @@ export class Lessor {
 
   /** Returns the remaining times of long leases that need a checkpoint. */
   takeCheckpoints(nowMs: number): readonly LeaseCheckpoint[] {
-    const due = this.#checkpointQueue.take(nowMs, leaseLimits.checkpointsMax, leaseLimits.checkpointIntervalMs);
-    return due.flatMap((id) => {
+    const dueIds = this.#checkpointQueue.take(nowMs, leaseLimits.checkpointsMax, leaseLimits.checkpointIntervalMs);
+    return dueIds.flatMap((id) => {
       const remainingTtl = Math.ceil((this.remainingMs(id, nowMs) ?? 0) / 1000);
       return remainingTtl === 0 ? [] : [{ id, remainingTtl }];
     });

@@ -28,7 +28,7 @@ interface Parameters {
   readonly p: number;
 }
 
-type Derive = (
+type DeriveKey = (
   password: string,
   salt: Uint8Array,
   parameters: Parameters,
@@ -39,15 +39,15 @@ type Derive = (
 export function createPasswordHasher(): PasswordHasher {
   let activeCount = 0;
   const waiters: (() => void)[] = [];
-  return hasherOf(scryptCost, async (password, salt, { N, r, p }, signal) => {
+  return createHasher(scryptCost, async (password, salt, { N, r, p }, signal) => {
     if (activeCount < concurrencyMax) activeCount += 1;
     else if (waiters.length >= waitingMax) throw storeError('tooManyRequests');
     else await new Promise<void>((resolve) => waiters.push(resolve));
     try {
       signal?.throwIfAborted();
       return await new Promise<Buffer>((resolve, reject) => {
-        scrypt(password, salt, hashBytes, { N, r, p, maxmem: scryptCost.maxmem }, (error, derived) =>
-          error === null ? resolve(derived) : reject(error),
+        scrypt(password, salt, hashBytes, { N, r, p, maxmem: scryptCost.maxmem }, (error, derivedKey) =>
+          error === null ? resolve(derivedKey) : reject(error),
         );
       });
     } finally {
@@ -60,29 +60,29 @@ export function createPasswordHasher(): PasswordHasher {
 
 /** For simulations: synchronous and cheap, so that no time passes. */
 export function createCheapPasswordHasher(): PasswordHasher {
-  return hasherOf({ N: 2, r: 1, p: 1 }, async (password, salt, { N, r, p }) =>
+  return createHasher({ N: 2, r: 1, p: 1 }, async (password, salt, { N, r, p }) =>
     scryptSync(password, salt, hashBytes, { N, r, p }),
   );
 }
 
-function hasherOf(parameters: Parameters, derive: Derive): PasswordHasher {
-  const format = async (password: string, salt: Uint8Array, signal?: AbortSignal) => {
+function createHasher(parameters: Parameters, derive: DeriveKey): PasswordHasher {
+  const hashAndEncode = async (password: string, salt: Uint8Array, signal?: AbortSignal) => {
     const { N, r, p } = parameters;
-    const derived = await derive(password, salt, parameters, signal);
-    return `scrypt$${N}$${r}$${p}$${Buffer.from(salt).toString('base64url')}$${derived.toString('base64url')}`;
+    const derivedKey = await derive(password, salt, parameters, signal);
+    return `scrypt$${N}$${r}$${p}$${Buffer.from(salt).toString('base64url')}$${derivedKey.toString('base64url')}`;
   };
   return {
-    hash: (password, salt) => format(password, salt),
+    hash: (password, salt) => hashAndEncode(password, salt),
     matches: async (password, hash, signal) => {
       const [kind, N, r, p, salt, encodedKey] = hash.split('$');
       if (kind !== 'scrypt' || salt === undefined || encodedKey === undefined) {
-        await format(password, new Uint8Array(16), signal);
+        await hashAndEncode(password, new Uint8Array(16), signal);
         return false;
       }
       const storedParameters = { N: Number(N), r: Number(r), p: Number(p) };
-      const derived = await derive(password, Buffer.from(salt, 'base64url'), storedParameters, signal);
-      const expected = Buffer.from(encodedKey, 'base64url');
-      return expected.byteLength === derived.byteLength && timingSafeEqual(expected, derived);
+      const derivedKey = await derive(password, Buffer.from(salt, 'base64url'), storedParameters, signal);
+      const expectedKey = Buffer.from(encodedKey, 'base64url');
+      return expectedKey.byteLength === derivedKey.byteLength && timingSafeEqual(expectedKey, derivedKey);
     },
   };
 }

@@ -127,7 +127,7 @@ export class StoreState implements StateMachine {
    */
   fingerprint(): string | undefined {
     if (this.#isRestoring) return undefined;
-    const { hash, revision, compactRevision } = this.store.hashNow();
+    const { hash, revision, compactRevision } = this.store.hashSync();
     return `${hash.toString(16).padStart(8, '0')} at ${revision}, compacted at ${compactRevision}`;
   }
 

@@ -70,8 +70,8 @@ export class SnapshotStore {
     const file = await this.#disk.open(temporary, { create: true, truncate: true });
     const writer = new FrameWriter(file);
     try {
-      await writer.frame(encodeMetadata(metadata));
-      for (const chunk of chunks) if (chunk.byteLength > 0) await writer.frame(chunk);
+      await writer.writeFrame(encodeMetadata(metadata));
+      for (const chunk of chunks) if (chunk.byteLength > 0) await writer.writeFrame(chunk);
       await writer.writeTrailer();
       await file.sync();
     } finally {
@@ -138,7 +138,7 @@ export class SnapshotStore {
   /** Starts to receive a snapshot, or continues an interrupted transfer of the same file. */
   async receive(offer: SnapshotOffer): Promise<IncomingSnapshot> {
     await this.#disk.makeDirectory(this.#directory);
-    const partialName = `${hexadecimal(offer.index)}-${offer.bytes}-${offer.checksum}.part`;
+    const partialName = `${toHex(offer.index)}-${offer.bytes}-${offer.checksum}.part`;
     for (const name of await this.#disk.list(this.#directory))
       if (name.endsWith('.part') && name !== partialName) await this.#disk.remove(`${this.#directory}/${name}`);
     const path = `${this.#directory}/${partialName}`;
@@ -173,7 +173,7 @@ export class SnapshotStore {
   }
 
   #pathOf(index: number): string {
-    return `${this.#directory}/${hexadecimal(index)}.snap`;
+    return `${this.#directory}/${toHex(index)}.snap`;
   }
 
   async #listFileNames(): Promise<string[]> {
@@ -229,7 +229,7 @@ class FrameWriter {
     this.#file = file;
   }
 
-  async frame(payload: Uint8Array): Promise<void> {
+  async writeFrame(payload: Uint8Array): Promise<void> {
     const crc = crc32(payload);
     this.checksum = crc32(uint32Bytes(crc), this.checksum);
     await this.#write([encodeFrameHeader(payload.byteLength, crc), payload]);
@@ -372,6 +372,6 @@ function uint32Bytes(value: number): Uint8Array {
   return bytes;
 }
 
-function hexadecimal(index: number): string {
+function toHex(index: number): string {
   return index.toString(16).padStart(16, '0');
 }

@@ -4,7 +4,7 @@ import type { Logger } from '@kubelab/telemetry';
 import { type Disk, type DiskFile, NewerFormatError } from '@kubelab/world';
 import { lostDataRemedy } from '../backup/contract.js';
 import { readConfiguration, writeConfiguration } from '../raft/configuration.js';
-import { decodeEntries, encodedRuns } from '../raft/entries.js';
+import { decodeEntries, toEncodedRuns } from '../raft/entries.js';
 import type { Entry, HardState, SnapshotMetadata } from '../raft/types.js';
 
 /**
@@ -186,11 +186,11 @@ export class Wal {
     const parts = encodeRecord(record, isSegmentHead);
     const { header, size } = encodeHeader(this.#position, parts);
     const end = this.#position + headerBytes + size;
-    const grows = end > this.#size;
-    await this.#file.write(this.#position, grows ? [header, ...parts, zerosAhead] : [header, ...parts]);
+    const mustGrow = end > this.#size;
+    await this.#file.write(this.#position, mustGrow ? [header, ...parts, zerosAhead] : [header, ...parts]);
     await this.#file.sync();
     this.#position = end;
-    if (grows) this.#size = end + zerosAhead.byteLength;
+    if (mustGrow) this.#size = end + zerosAhead.byteLength;
     if (record.hardState !== undefined) this.#hardState = record.hardState;
     const segment = this.#segments.at(-1);
     const lastIndex = record.entries.at(-1)?.index ?? record.snapshot?.index;
@@ -262,7 +262,7 @@ function encodeRecord(record: WalRecord, isSegmentHead: boolean): Uint8Array[] {
   if (snapshot !== undefined)
     writeConfiguration(writer.uint(snapshot.index).uint(snapshot.term), snapshot.configuration);
   writer.uint(entries.length);
-  return [writer.finish(), ...encodedRuns(entries)];
+  return [writer.finish(), ...toEncodedRuns(entries)];
 }
 
 /** Throws BytesError or NewerFormatError. */

@@ -130,13 +130,13 @@ export class Model {
   }
 
   *#takenOperations(request: TxnRequest, initialState: State): Iterable<Operation> {
-    for (const operation of holdsAll(request, initialState) ? request.success : request.failure)
+    for (const operation of allComparesHold(request, initialState) ? request.success : request.failure)
       if (operation.type === 'txn') yield* this.#takenOperations(operation, initialState);
       else yield operation;
   }
 
   #runTxn(request: TxnRequest, initialState: State): { succeeded: boolean; responses: OperationResponse[] } {
-    const succeeded = holdsAll(request, initialState);
+    const succeeded = allComparesHold(request, initialState);
     const responses = (succeeded ? request.success : request.failure).map((operation): OperationResponse => {
       switch (operation.type) {
         case 'txn':
@@ -174,15 +174,15 @@ export class Model {
     const createRevision = previousKv?.createRevision ?? modRevision;
     const version = (previousKv?.version ?? 0) + 1;
     this.#workingState.set(key, { key: bytes(key), value, createRevision, modRevision, version, lease });
-    this.#event('put', key, text(value));
+    this.#recordEvent('put', key, text(value));
   }
 
   #delete(key: string): void {
     if (!this.#workingState.delete(key)) return;
-    this.#event('delete', key, '');
+    this.#recordEvent('delete', key, '');
   }
 
-  #event(type: 'put' | 'delete', key: string, value: string): void {
+  #recordEvent(type: 'put' | 'delete', key: string, value: string): void {
     const kv = this.stateAt(this.revision).get(key);
     const prevValue = kv === undefined ? undefined : text(kv.value);
     this.#pendingEvents.push({ type, key, value, revision: this.revision + 1, prevValue });
@@ -225,14 +225,14 @@ function sortedRange(state: State, range: KeyRange): KeyValue[] {
     .filter((kv) => inRange(kv.key, range));
 }
 
-function holdsAll(request: TxnRequest, state: State): boolean {
+function allComparesHold(request: TxnRequest, state: State): boolean {
   return request.compare.every((compare) => {
     const matches = sortedRange(state, compare);
-    return matches.length === 0 ? holds(compare, undefined) : matches.every((kv) => holds(compare, kv));
+    return matches.length === 0 ? compareHolds(compare, undefined) : matches.every((kv) => compareHolds(compare, kv));
   });
 }
 
-function holds(compare: Compare, kv: KeyValue | undefined): boolean {
+function compareHolds(compare: Compare, kv: KeyValue | undefined): boolean {
   if (compare.target === 'value')
     return kv !== undefined && matchesResult(text(kv.value), text(compare.bytes), compare.result);
   if (compare.target === 'lease') return matchesResult(kv?.lease ?? 0n, compare.lease, compare.result);

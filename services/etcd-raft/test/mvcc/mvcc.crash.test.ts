@@ -18,16 +18,16 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
   let previousIndex = 0;
   for (let round = 0; round < 6; round += 1) {
     const child = spawn(process.execPath, [writer, directory], { stdio: ['ignore', 'pipe', 'inherit'] });
-    let durable = 0;
+    let reportedIndex = 0;
     child.stdout.on('data', (data: Buffer) => {
-      durable = Number(data.toString().trim().split('\n').at(-1));
+      reportedIndex = Number(data.toString().trim().split('\n').at(-1));
       // Kill the process shortly after it reported progress, at a different moment each time.
-      if (durable >= previousIndex + 20) setTimeout(() => child.kill('SIGKILL'), round * 3);
+      if (reportedIndex >= previousIndex + 20) setTimeout(() => child.kill('SIGKILL'), round * 3);
     });
     await new Promise((resolve) => child.once('close', resolve));
     const { store, dispose } = openLmdb(directory, () => undefined);
     const index = store.appliedIndex;
-    t.ok(index >= durable, `${index} of at least ${durable} commits`);
+    t.ok(index >= reportedIndex, `${index} of at least ${reportedIndex} commits`);
     t.ok(index > previousIndex);
     t.equal(store.durableIndex, index);
     const readNumber = (key: string): number => {

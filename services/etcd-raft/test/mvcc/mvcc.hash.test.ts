@@ -46,11 +46,11 @@ for (const kind of kinds)
 t.test('hash() covers the metadata, too', async (t) => {
   const [firstFixture, secondFixture] = [kinds, kinds].map(([kind]) => kind?.open());
   if (firstFixture === undefined || secondFixture === undefined) throw new Error('there is no backend');
-  t.strictSame(firstFixture.store.hashNow(), secondFixture.store.hashNow());
+  t.strictSame(firstFixture.store.hashSync(), secondFixture.store.hashSync());
   firstFixture.store.meta.put('lease/1', bytes('x'));
-  t.not(firstFixture.store.hashNow().hash, secondFixture.store.hashNow().hash);
+  t.not(firstFixture.store.hashSync().hash, secondFixture.store.hashSync().hash);
   secondFixture.store.meta.put('lease/1', bytes('x'));
-  t.strictSame(await firstFixture.store.hash(), secondFixture.store.hashNow());
+  t.strictSame(await firstFixture.store.hash(), secondFixture.store.hashSync());
   await Promise.all([firstFixture.dispose(), secondFixture.dispose()]);
 });
 

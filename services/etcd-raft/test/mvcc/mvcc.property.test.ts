@@ -7,7 +7,7 @@ import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { validateTxn } from '../../src/mvcc/txn.js';
 import { type Step, stepArbitrary } from './mvcc-arbitraries.js';
 import { Model } from './mvcc-model.js';
-import { type BackendKind, bytes, everything, kinds, type TestStore, text } from './mvcc-stores.js';
+import { type BackendKind, bytes, allKeys, kinds, type TestStore, text } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -59,10 +59,10 @@ function assertSameHistory({ store, leases }: TestStore, model: Model): void {
   assertSame(store.compactRevision, model.compactRevision, 'compactRevision');
   const from = Math.max(1, model.compactRevision);
   for (let revision = from; revision <= model.revision; revision += 1) {
-    const fullRange = { ...everything, revision };
+    const fullRange = { ...allKeys, revision };
     assertSame(readRange(store, fullRange), model.range(fullRange), `state at ${revision}`);
   }
-  const changes = store.readChanges(everything, { from, eventsMax: 1e6, prevKv: false });
+  const changes = store.readChanges(allKeys, { from, eventsMax: 1e6, prevKv: false });
   if (changes instanceof StoreError) throw changes;
   const reported = changes.events.map(
     ({ type, kv }) => `${type} ${text(kv.key)}=${text(kv.value)} ${kv.modRevision}`,
@@ -88,16 +88,16 @@ async function checkAgainstModel(kind: BackendKind, steps: readonly Step[]): Pro
     for (const [index, action] of steps.entries()) await applyStep(opened, model, action, index + 1);
     assertSameHistory(opened, model);
     opened.store.commit(steps.length + 1);
-    const hash = opened.store.hashNow();
+    const hash = opened.store.hashSync();
     assertSame(await opened.store.hash(), hash, 'hash in pieces');
     await opened.store.physicallyCompacted();
-    assertSame(opened.store.hashNow(), hash, 'hash after the physical compaction');
+    assertSame(opened.store.hashSync(), hash, 'hash after the physical compaction');
     assertSameHistory(opened, model);
     if (!kind.isDurable) return;
     opened = await opened.reopen();
     assertSame(opened.store.appliedIndex, steps.length + 1, 'appliedIndex');
     assertSame(opened.store.durableIndex, steps.length + 1, 'durableIndex');
-    assertSame(opened.store.hashNow(), hash, 'hash after reopening');
+    assertSame(opened.store.hashSync(), hash, 'hash after reopening');
     assertSameHistory(opened, model);
     await opened.store.defragment();
     assertSameHistory(opened, model);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { type Step, stepArbitrary } from './mvcc-arbitraries.js';
-import { bytes, everything, kinds, put, remove, txnRequest, text } from './mvcc-stores.js';
+import { bytes, allKeys, kinds, put, remove, txnRequest, text } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -33,7 +33,7 @@ for (const sourceKind of kinds)
           for (const action of initialSteps) applyStep(source.store, action);
           source.store.meta.put('member/1', bytes('me'));
           source.store.commit(initialSteps.length + 1);
-          const hash = source.store.hashNow();
+          const hash = source.store.hashSync();
           const snapshot = source.store.snapshot();
           // The restore must remove everything that the target contained.
           for (const action of laterSteps) applyStep(target.store, action);
@@ -44,11 +44,11 @@ for (const sourceKind of kinds)
           source.store.commit(initialSteps.length + 2);
           await target.store.restore(rechunk(snapshot, chunkBytes));
           const restored = target.store;
-          if (JSON.stringify(restored.hashNow()) !== JSON.stringify(hash)) throw new Error('another state');
+          if (JSON.stringify(restored.hashSync()) !== JSON.stringify(hash)) throw new Error('another state');
           if (restored.appliedIndex !== initialSteps.length + 1) throw new Error('another applied index');
           if (to.isDurable) {
             target = await target.reopen();
-            if (JSON.stringify(target.store.hashNow()) !== JSON.stringify(hash))
+            if (JSON.stringify(target.store.hashSync()) !== JSON.stringify(hash))
               throw new Error('another state after reopening');
           }
           await Promise.all([source.dispose(), target.dispose()]);
@@ -66,7 +66,7 @@ for (const kind of kinds)
       for (let index = 0; index < 20_000; index += 1)
         store.txn(txnRequest(put(`k${index % 10_000}`, 'v'.repeat(100))), undefined);
       store.commit(1);
-      const hash = store.hashNow().hash;
+      const hash = store.hashSync().hash;
       const snapshot = store.snapshot();
       const chunks = [
         ...(function* () {
@@ -84,7 +84,7 @@ for (const kind of kinds)
       await store.physicallyCompacted();
       t.equal(store.counts.versions, 10_000);
       await store.restore(chunks);
-      t.equal(store.hashNow().hash, hash);
+      t.equal(store.hashSync().hash, hash);
       t.equal(store.counts.versions, 20_000);
       store.compact(store.revision - 1);
       const abandonedSnapshot = store.snapshot();
@@ -106,7 +106,7 @@ for (const kind of kinds)
       source.store.commit(1);
       const whole = Buffer.concat([...source.store.snapshot()]);
       await source.dispose();
-      const flipped = (index: number) => {
+      const withFlippedBit = (index: number) => {
         const copy = Buffer.from(whole);
         copy.writeUInt8(copy.readUInt8(index) ^ 0x10, index);
         return copy;
@@ -114,20 +114,20 @@ for (const kind of kinds)
       const offsets = [0, 12, 20, 40, 60, 200, whole.byteLength - 3];
       const truncatedLengths = [5, 13, 50, 300, whole.byteLength - 1];
       const invalidSnapshots = [
-        ...offsets.map(flipped),
+        ...offsets.map(withFlippedBit),
         ...truncatedLengths.map((index) => whole.subarray(0, index)),
         Buffer.concat([whole, whole]),
       ];
-      for (const damaged of invalidSnapshots) {
+      for (const invalidSnapshot of invalidSnapshots) {
         let opened = kind.open();
         opened.store.txn(txnRequest(put('old', '')), undefined);
         opened.store.commit(5);
         // Byte 12 is the format version, so flipping a bit there makes the snapshot look newer.
         const name =
-          damaged[12] === whole[12] || damaged.byteLength < 13 ? 'SnapshotError' : 'NewerFormatError';
-        await t.rejects(opened.store.restore([damaged]), { name });
+          invalidSnapshot[12] === whole[12] || invalidSnapshot.byteLength < 13 ? 'SnapshotError' : 'NewerFormatError';
+        await t.rejects(opened.store.restore([invalidSnapshot]), { name });
         t.match(
-          opened.store.range(everything),
+          opened.store.range(allKeys),
           { code: 'unavailable' },
           'reads are not served from a partly restored state',
         );
@@ -153,7 +153,7 @@ for (const kind of kinds)
     store.commit(3);
     const result = store.range({ key: bytes('k2') });
     t.equal('kvs' in result && text(result.kvs[0]?.value ?? bytes('')), 'x');
-    t.match(store.range(everything), { count: 29 });
+    t.match(store.range(allKeys), { count: 29 });
     await dispose();
   });
 
@@ -165,19 +165,19 @@ for (const kind of kinds)
     const chunks = [...store.snapshot()];
     const snapshot = store.snapshot();
     snapshot.next();
-    const hashing = t.rejects(store.hash(), { code: 'unavailable' });
+    const hashRejection = t.rejects(store.hash(), { code: 'unavailable' });
     store.compact(40);
     store.commit(2);
     const restoring = store.restore(chunks);
     const unavailableError = { code: 'unavailable' };
-    t.match(store.range(everything), unavailableError, 'a half-restored state is not served');
-    t.match(store.readTxn(txnRequest({ type: 'range', ...everything })), unavailableError);
+    t.match(store.range(allKeys), unavailableError, 'a half-restored state is not served');
+    t.match(store.readTxn(txnRequest({ type: 'range', ...allKeys })), unavailableError);
     t.match(await store.hashKv(0), unavailableError);
     t.throws(() => store.view(), unavailableError);
     await t.rejects(store.hash(), unavailableError);
     await restoring;
     t.throws(() => snapshot.next(), /was replaced/);
-    await hashing;
+    await hashRejection;
     t.strictSame([store.compactRevision, store.counts.versions, store.appliedIndex], [0, 50, 1]);
     store.compact(50);
     store.commit(3);
@@ -215,8 +215,8 @@ for (const kind of kinds.filter(({ isDurable }) => isDurable))
     store.txn(txnRequest(put('between', 'y')), undefined);
     store.commit(2);
     await Promise.all(defragmentations);
-    const hash = store.hashNow();
+    const hash = store.hashSync();
     const reopened = await opened.reopen();
-    t.strictSame(reopened.store.hashNow(), hash);
+    t.strictSame(reopened.store.hashSync(), hash);
     await reopened.dispose();
   });

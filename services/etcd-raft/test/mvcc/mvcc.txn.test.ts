@@ -1,7 +1,7 @@
 import { type Operation, StoreError, type TxnRequest } from '@kubelab/store';
 import t from 'tap';
 import { validateTxn } from '../../src/mvcc/txn.js';
-import { bytes, everything, kinds, put, remove, txnRequest, text } from './mvcc-stores.js';
+import { bytes, allKeys, kinds, put, remove, txnRequest, text } from './mvcc-stores.js';
 
 const [memoryBackend] = kinds;
 if (memoryBackend === undefined) throw new Error('there is no backend in memory');
@@ -72,7 +72,7 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
   ];
   for (const [txn, code] of invalidTxns) t.match(store.txn(txn, undefined), { code });
   t.equal(store.revision, 2);
-  t.match(store.range(everything), { count: 1 });
+  t.match(store.range(allKeys), { count: 1 });
   t.strictSame([...leases.leaseByKey], [['a', 3n]]);
   t.match(
     store.txn(withFailureBranch(put('c', '1', 77n)), undefined),
@@ -84,17 +84,17 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
 
 t.test('nested comparisons see the state before the transaction; reads see its writes', async (t) => {
   const { store, dispose } = memoryBackend.open();
-  const exists = { key: bytes('a'), target: 'version', result: 'greater', number: 0 } as const;
+  const keyExists = { key: bytes('a'), target: 'version', result: 'greater', number: 0 } as const;
   const result = store.txn(
     txnRequest(
       put('a', '1'),
       { type: 'range', key: bytes('a') },
-      { type: 'txn', compare: [exists], success: [put('b', 'seen')], failure: [put('b', 'unseen')] },
+      { type: 'txn', compare: [keyExists], success: [put('b', 'seen')], failure: [put('b', 'unseen')] },
     ),
     undefined,
   );
   t.match(result, { revision: 2, responses: [{ type: 'put' }, { count: 1 }, { succeeded: false }] });
-  const rangeResult = store.range(everything);
+  const rangeResult = store.range(allKeys);
   if (rangeResult instanceof StoreError) throw rangeResult;
   t.strictSame(
     rangeResult.kvs.map((kv) => `${text(kv.value)} ${kv.modRevision}`),
@@ -108,7 +108,7 @@ t.test('one transaction can delete all keys and put them again, in one revision'
   store.txn(txnRequest(put('a', '1'), put('b', '1')), undefined);
   const result = store.txn(txnRequest(remove('\0', '\0'), put('b', '2')), undefined);
   t.match(result, { revision: 3, responses: [{ deleted: 2 }, { type: 'put' }] });
-  const changes = store.readChanges(everything, { from: 3, eventsMax: 10, prevKv: true });
+  const changes = store.readChanges(allKeys, { from: 3, eventsMax: 10, prevKv: true });
   if (changes instanceof StoreError) throw changes;
   t.strictSame(
     changes.events.map(({ type, kv, prevKv }) => [type, text(kv.key), text(prevKv?.value ?? bytes(''))]),
@@ -118,12 +118,12 @@ t.test('one transaction can delete all keys and put them again, in one revision'
       ['put', 'b', '1'],
     ],
   );
-  t.match(store.range(everything), { count: 1, kvs: [{ version: 1, createRevision: 3, modRevision: 3 }] });
-  t.match(store.range({ ...everything, revision: 2 }), { count: 2 });
+  t.match(store.range(allKeys), { count: 1, kvs: [{ version: 1, createRevision: 3, modRevision: 3 }] });
+  t.match(store.range({ ...allKeys, revision: 2 }), { count: 2 });
   store.compact(3);
   store.commit(1);
   await store.physicallyCompacted();
-  t.match(store.range(everything), { count: 1, kvs: [{ version: 1, createRevision: 3, modRevision: 3 }] });
+  t.match(store.range(allKeys), { count: 1, kvs: [{ version: 1, createRevision: 3, modRevision: 3 }] });
   await dispose();
 });
 
@@ -136,7 +136,7 @@ t.test('each revision keeps the trace context of its write', async (t) => {
     opened.store.deleteKeys([bytes('a')], trace);
     opened.store.commit(1);
     if (kind.isDurable) opened = await opened.reopen();
-    const changes = opened.store.readChanges(everything, { from: 1, eventsMax: 10, prevKv: false });
+    const changes = opened.store.readChanges(allKeys, { from: 1, eventsMax: 10, prevKv: false });
     if (changes instanceof StoreError) throw changes;
     t.strictSame(
       changes.events.map(({ type, kv }) => [type, kv.trace]),

@@ -6,7 +6,7 @@ import { type Interval, IntervalIndex } from '../../src/mvcc/interval-index.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { range, type Step, stepArbitrary } from './mvcc-arbitraries.js';
 import { Model, type ModelEvent } from './mvcc-model.js';
-import { bytes, everything, kinds, nextTurn, put, remove, txnRequest, text } from './mvcc-stores.js';
+import { bytes, allKeys, kinds, nextTurn, put, remove, txnRequest, text } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -40,7 +40,7 @@ class Reader implements WatchSink {
     this.cancelReasons.push(reason);
   }
 
-  goOn(room = Number.POSITIVE_INFINITY): void {
+  resume(room = Number.POSITIVE_INFINITY): void {
     this.isOpen = true;
     this.room = room;
     const waiters = this.#waiters;
@@ -62,8 +62,8 @@ class Reader implements WatchSink {
 }
 
 async function waitUntilSynced(store: MvccStore): Promise<void> {
-  for (let turns = 0; store.hub.counts.behind > 0; turns += 1) {
-    if (turns > 10_000) throw new Error(`${store.hub.counts.behind} watches stay behind`);
+  for (let turns = 0; store.watchHub.counts.behind > 0; turns += 1) {
+    if (turns > 10_000) throw new Error(`${store.watchHub.counts.behind} watches stay behind`);
     await nextTurn();
   }
 }
@@ -117,7 +117,7 @@ function startWatch(store: MvccStore, action: { readonly watch: WatchRequest; re
   const reader = new Reader();
   const watchRequest = { ...action.watch, startRevision: from };
   try {
-    const watch = store.hub.watch(watchRequest, reader);
+    const watch = store.watchHub.watch(watchRequest, reader);
     return { request: watchRequest, firstRevision: from === 0 ? store.revision + 1 : from, reader, watch };
   } catch (error) {
     if (error instanceof StoreError && error.message === 'mvcc: watcher range is empty') return undefined;
@@ -149,12 +149,12 @@ t.test('each watch gets its events once and in order, however its reader pauses 
         watches.push(...[startWatch(store, action)].flatMap((testWatch) => testWatch ?? []));
       else {
         const reader = watches[action.reader]?.reader;
-        if (action.room < 0) reader?.goOn();
+        if (action.room < 0) reader?.resume();
         else if (reader !== undefined) reader.room = action.room;
       }
     }
     store.commit(steps.length + 1);
-    for (const { reader } of watches) reader.goOn();
+    for (const { reader } of watches) reader.resume();
     await waitUntilSynced(store);
     for (const testWatch of watches) checkWatch(testWatch, model);
     await dispose();
@@ -169,9 +169,9 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
   const allLines = expectedEvents.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`);
   // A canceled watch received everything up to some point, and a compaction removed the next event.
   const [reason] = reader.cancelReasons;
-  const expected = reason === undefined ? allLines : allLines.slice(0, received.length);
-  if (JSON.stringify(received) !== JSON.stringify(expected))
-    throw new Error(`received ${received.join(', ')}\nwanted ${expected.join(', ')}`);
+  const expectedLines = reason === undefined ? allLines : allLines.slice(0, received.length);
+  if (JSON.stringify(received) !== JSON.stringify(expectedLines))
+    throw new Error(`received ${received.join(', ')}\nwanted ${expectedLines.join(', ')}`);
   const nextEvent = expectedEvents[received.length];
   if (reason !== undefined && reason.compactRevision > model.compactRevision)
     throw new Error(`canceled by a compaction that never happened: ${reason.compactRevision}`);
@@ -208,21 +208,21 @@ for (const kind of kinds)
   t.test(`${kind.name}: a slow reader delays no other watch, and catches up from history`, async (t) => {
     const { store, dispose } = kind.open();
     const slow = new Reader();
-    const fast = new Reader();
+    const fastReader = new Reader();
     slow.room = 1;
-    store.hub.watch(everything, slow);
-    store.hub.watch(everything, fast);
+    store.watchHub.watch(allKeys, slow);
+    store.watchHub.watch(allKeys, fastReader);
     for (let i = 0; i < 5000; i += 1) {
       store.txn(txnRequest(put(`k${i % 7}`, `${i}`)), undefined);
       store.commit(i + 1);
     }
-    t.equal(fast.events.length, 5000, 'the fast reader gets all events immediately');
+    t.equal(fastReader.events.length, 5000, 'the fast reader gets all events immediately');
     t.equal(slow.events.length, 1);
-    t.strictSame(store.hub.counts, { watches: 2, behind: 1 });
+    t.strictSame(store.watchHub.counts, { watches: 2, behind: 1 });
     await nextTurn();
-    slow.goOn();
+    slow.resume();
     await waitUntilSynced(store);
-    t.strictSame(slow.received, fast.received);
+    t.strictSame(slow.received, fastReader.received);
     t.ok(slow.responses.length < 50, 'missed events arrive in few responses');
     await dispose();
   });
@@ -230,9 +230,9 @@ for (const kind of kinds)
 t.test('watches with identical filters share response objects', async (t) => {
   const { store, dispose } = memoryBackend.open();
   const readers = [new Reader(), new Reader()];
-  for (const reader of readers) store.hub.watch({ key: bytes('a'), rangeEnd: bytes('b') }, reader);
+  for (const reader of readers) store.watchHub.watch({ key: bytes('a'), rangeEnd: bytes('b') }, reader);
   const prevKvReader = new Reader();
-  store.hub.watch({ key: bytes('a'), rangeEnd: bytes('b'), prevKv: true }, prevKvReader);
+  store.watchHub.watch({ key: bytes('a'), rangeEnd: bytes('b'), prevKv: true }, prevKvReader);
   store.txn(txnRequest(put('a', '1')), undefined);
   store.commit(1);
   store.txn(txnRequest(put('a', '2')), undefined);
@@ -246,8 +246,8 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
   const { store, dispose } = memoryBackend.open();
   const whole = new Reader();
   const fragmentReader = new Reader();
-  store.hub.watch(everything, whole);
-  store.hub.watch({ ...everything, fragment: true }, fragmentReader);
+  store.watchHub.watch(allKeys, whole);
+  store.watchHub.watch({ ...allKeys, fragment: true }, fragmentReader);
   fragmentReader.room = 2;
   const value = 'v'.repeat(300_000);
   const puts = Array.from({ length: 12 }, (_, i) => put(`k${10 + i}`, value));
@@ -256,9 +256,9 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
   store.commit(1);
   t.equal(whole.responses[0]?.events.length, 12, 'without fragments a revision stays whole');
   t.equal(fragmentReader.responses.length, 2);
-  fragmentReader.goOn(1);
+  fragmentReader.resume(1);
   await nextTurn();
-  fragmentReader.goOn();
+  fragmentReader.resume();
   await waitUntilSynced(store);
   t.strictSame(
     fragmentReader.responses.map(({ events, fragment }) => [events.length, fragment]),
@@ -281,13 +281,13 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
   store.compact(6);
   store.commit(1);
   await store.physicallyCompacted();
-  const [late, early] = [new Reader(), new Reader()];
-  store.hub.watch({ key: bytes('a'), startRevision: 5 }, early);
-  store.hub.watch({ key: bytes('a'), startRevision: 6 }, late);
+  const [late, earlyReader] = [new Reader(), new Reader()];
+  store.watchHub.watch({ key: bytes('a'), startRevision: 5 }, earlyReader);
+  store.watchHub.watch({ key: bytes('a'), startRevision: 6 }, late);
   await waitUntilSynced(store);
   const message = 'etcdserver: mvcc: required revision has been compacted';
-  t.strictSame(early.cancelReasons, [{ compactRevision: 6, message }]);
-  t.strictSame(early.responses, []);
+  t.strictSame(earlyReader.cancelReasons, [{ compactRevision: 6, message }]);
+  t.strictSame(earlyReader.responses, []);
   t.strictSame(late.received, ['delete a= 6', 'put a=6 7', 'put a=7 8', 'put a=8 9', 'put a=9 10']);
   await dispose();
 });
@@ -295,17 +295,17 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
 t.test('a paused watch whose history is compacted is cancelled, and skips no events', async (t) => {
   const { store, dispose } = memoryBackend.open();
   const reader = new Reader();
-  store.hub.watch(everything, reader);
+  store.watchHub.watch(allKeys, reader);
   reader.room = 0;
   for (let i = 0; i < 9; i += 1) store.txn(txnRequest(put('a', `${i}`)), undefined);
   store.commit(1);
   store.compact(8);
   store.commit(2);
-  reader.goOn();
+  reader.resume();
   await waitUntilSynced(store);
   t.strictSame(reader.events, []);
   t.equal(reader.cancelReasons[0]?.compactRevision, 8);
-  t.strictSame(store.hub.counts, { watches: 0, behind: 0 });
+  t.strictSame(store.watchHub.counts, { watches: 0, behind: 0 });
   await dispose();
 });
 
@@ -314,22 +314,22 @@ t.test(
   async (t) => {
     const { store, dispose } = memoryBackend.open();
     const [requesting, idle, busyReader] = [new Reader(), new Reader(), new Reader()];
-    const watch = store.hub.watch({ key: bytes('a') }, requesting);
-    store.hub.watch({ key: bytes('b'), progressNotify: true }, idle);
-    store.hub.watch({ key: bytes('a'), progressNotify: true }, busyReader);
+    const watch = store.watchHub.watch({ key: bytes('a') }, requesting);
+    store.watchHub.watch({ key: bytes('b'), progressNotify: true }, idle);
+    store.watchHub.watch({ key: bytes('a'), progressNotify: true }, busyReader);
     watch.requestProgress();
     t.equal(requesting.responses[0]?.header.revision, 1);
     requesting.room = 0;
     store.txn(txnRequest(put('a', '1')), undefined);
     store.commit(1);
     watch.requestProgress();
-    store.hub.tick();
+    store.watchHub.tick();
     t.strictSame(
       idle.responses.map(({ header, events }) => [header.revision, events.length]),
       [[2, 0]],
     );
     t.equal(busyReader.responses.length, 1, 'a watch that got events gets no progress');
-    requesting.goOn();
+    requesting.resume();
     await waitUntilSynced(store);
     t.strictSame(
       requesting.responses.map(({ header, events }) => [header.revision, events.length]),
@@ -339,7 +339,7 @@ t.test(
         [2, 0],
       ],
     );
-    store.hub.tick();
+    store.watchHub.tick();
     t.equal(busyReader.responses.length, 2);
     await dispose();
   },
@@ -348,7 +348,7 @@ t.test(
 t.test('a watch from a future revision gets no earlier events', async (t) => {
   const { store, dispose } = memoryBackend.open();
   const reader = new Reader();
-  const { header } = store.hub.watch({ ...everything, startRevision: 4 }, reader);
+  const { header } = store.watchHub.watch({ ...allKeys, startRevision: 4 }, reader);
   t.equal(header.revision, 1);
   for (let i = 1; i <= 4; i += 1) {
     store.txn(txnRequest(put('a', `${i}`)), undefined);
@@ -362,13 +362,13 @@ t.test('a watch from a future revision gets no earlier events', async (t) => {
 
 t.test('cancelled watches get no further events; closing the store cancels all watches', async (t) => {
   const { store, dispose } = memoryBackend.open();
-  const [gone, activeReader] = [new Reader(), new Reader()];
-  store.hub.watch(everything, gone).cancel();
-  store.hub.watch(everything, activeReader);
+  const [canceledReader, activeReader] = [new Reader(), new Reader()];
+  store.watchHub.watch(allKeys, canceledReader).cancel();
+  store.watchHub.watch(allKeys, activeReader);
   store.txn(txnRequest(put('a', '1')), undefined);
   store.commit(1);
   await dispose();
-  t.strictSame([gone.responses.length, gone.cancelReasons.length], [0, 0]);
+  t.strictSame([canceledReader.responses.length, canceledReader.cancelReasons.length], [0, 0]);
   t.strictSame(activeReader.cancelReasons, [{ compactRevision: 0, message: 'ended' }]);
 });
 
@@ -376,7 +376,7 @@ t.test('watches continue after a restored snapshot', async (t) => {
   const leader = memoryBackend.open();
   const { store, dispose } = memoryBackend.open();
   const reader = new Reader();
-  store.hub.watch(everything, reader);
+  store.watchHub.watch(allKeys, reader);
   for (const replica of [leader.store, store]) {
     replica.txn(txnRequest(put('a', '1')), undefined);
     replica.commit(1);
@@ -410,7 +410,7 @@ t.test('an interval index finds the same intervals as a full scan', async (t) =>
     const index = new IntervalIndex<Interval>();
     const intervals: Interval[] = [];
     for (const action of steps) {
-      if (typeof action === 'number') for (const gone of intervals.splice(action, 1)) index.delete(gone);
+      if (typeof action === 'number') for (const removedInterval of intervals.splice(action, 1)) index.delete(removedInterval);
       else if (typeof action !== 'string') {
         intervals.push(action);
         index.add(action);

@@ -23,7 +23,7 @@ t.before(async () => {
 });
 t.teardown(() => member.close());
 
-const denied = { code: grpcCodes.permissionDenied, details: 'etcdserver: permission denied' };
+const grpcDeniedError = { code: grpcCodes.permissionDenied, details: 'etcdserver: permission denied' };
 const { healthMethods, kvMethods, leaseKeepAliveMethod, watchMethod } = etcdServices;
 
 /** Resolves to the error with which a gRPC stream ends. */
@@ -41,20 +41,20 @@ t.test('certificates of nodes, proxies, schedulers and members give no access ov
     ['prometheus', 'kubelab:monitoring'],
     ['kubelab:apiservers', 'x,kubelab:operators'],
   ];
-  const everything = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
+  const allKeys = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
   for (const [commonName, ...organizations] of identities) {
     const client = await member.connectAs(commonName, ...organizations);
-    await t.rejects(client.request(kvMethods.range, everything), denied, commonName);
-    await t.rejects(client.request(kvMethods.deleteRange, everything), denied);
-    t.match(await streamError(client.openStream(watchMethod)), denied);
-    t.match(await streamError(client.openStream(leaseKeepAliveMethod)), denied);
+    await t.rejects(client.request(kvMethods.range, allKeys), grpcDeniedError, commonName);
+    await t.rejects(client.request(kvMethods.deleteRange, allKeys), grpcDeniedError);
+    t.match(await streamError(client.openStream(watchMethod)), grpcDeniedError);
+    t.match(await streamError(client.openStream(leaseKeepAliveMethod)), grpcDeniedError);
     t.strictSame(
       (await client.request(healthMethods.check, {})).status,
       'serving',
       'any client may check health',
     );
   }
-  t.equal((await member.request(kvMethods.range, everything)).count, 1, 'nothing was deleted');
+  t.equal((await member.request(kvMethods.range, allKeys)).count, 1, 'nothing was deleted');
 });
 
 t.test('an apiserver may write to the store; the dashboard may only read', async (t) => {
@@ -63,11 +63,11 @@ t.test('an apiserver may write to the store; the dashboard may only read', async
   await apiserver.request(kvMethods.put, put);
   const dashboard = await member.connectAs('dashboard-0', 'kubelab:operators');
   t.equal((await dashboard.request(kvMethods.range, { key: bytes('k') })).count, 1);
-  await t.rejects(dashboard.request(kvMethods.put, put), denied);
+  await t.rejects(dashboard.request(kvMethods.put, put), grpcDeniedError);
   const history = await member.connectAs('kubelab:history', 'kubelab:operators');
   await t.rejects(
     history.request(kvMethods.range, { key: bytes('k') }),
-    denied,
+    grpcDeniedError,
     'the history service has no read access',
   );
 });

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { bytes, caller, EtcdCluster, get, put, rejectionMessage, txnOf } from './etcd-cluster.js';
+import { bytes, caller, EtcdCluster, readValue, put, rejectionMessage, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 
@@ -27,33 +27,33 @@ t.test('with authentication, users can only do what was granted, at any member',
     await auth.userAdd({ name: 'alice', password: 'pass', noPassword: false }, caller(root));
     await auth.userGrantRole('alice', 'app', caller(root));
     const { token } = await cluster.server('b').auth.authenticate('alice', 'pass', caller());
-    const denied = 'etcdserver: permission denied';
+    const deniedMessage = 'etcdserver: permission denied';
     for (const name of memberNames) {
       const server = cluster.server(name);
       const tryWrite = (keyName: string) => rejectionMessage(server.txn(txnOf(put(keyName, '1')), caller(token)));
       t.equal(await tryWrite('app/1'), 'it was not refused');
-      t.equal(await tryWrite('other'), denied);
-      t.equal(await get(server, 'app/1', token), '1');
-      t.equal(await rejectionMessage(get(server, 'other', token)), denied);
-      t.equal(await rejectionMessage(server.range({ key: bytes('a'), rangeEnd: bytes('z') }, caller(token))), denied);
+      t.equal(await tryWrite('other'), deniedMessage);
+      t.equal(await readValue(server, 'app/1', token), '1');
+      t.equal(await rejectionMessage(readValue(server, 'other', token)), deniedMessage);
+      t.equal(await rejectionMessage(server.range({ key: bytes('a'), rangeEnd: bytes('z') }, caller(token))), deniedMessage);
       const wideDelete = { type: 'deleteRange', key: bytes('a'), rangeEnd: bytes('b') } as const;
-      t.equal(await rejectionMessage(server.txn(txnOf(wideDelete), caller(token))), denied);
+      t.equal(await rejectionMessage(server.txn(txnOf(wideDelete), caller(token))), deniedMessage);
       const sink = { deliver: () => true, writable: async () => undefined, onCanceled: () => undefined };
-      t.throws(() => server.watch({ key: bytes('other') }, caller(token), sink), { message: denied });
+      t.throws(() => server.watch({ key: bytes('other') }, caller(token), sink), { message: deniedMessage });
       server.watch({ key, rangeEnd }, caller(token), sink).cancel();
-      t.equal(await rejectionMessage(server.auth.userList(caller(token))), denied);
+      t.equal(await rejectionMessage(server.auth.userList(caller(token))), deniedMessage);
       t.strictSame((await server.auth.userGet('alice', caller(token))).roles, ['app']);
       t.equal(
         await rejectionMessage(server.memberAdd({ peerUrls: ['https://d:1'], isLearner: true }, caller(token))),
-        denied,
+        deniedMessage,
       );
-      t.equal(await rejectionMessage(server.hash(caller(token))), denied);
+      t.equal(await rejectionMessage(server.hash(caller(token))), deniedMessage);
       t.equal(
         await rejectionMessage(server.txn(txnOf(put('app/1', '1')), caller('forged'))),
         'etcdserver: invalid auth token',
       );
       // Without a token the user is named by the certificate, and no such user exists.
-      t.equal(await rejectionMessage(server.txn(txnOf(put('app/1', '1')), caller())), denied);
+      t.equal(await rejectionMessage(server.txn(txnOf(put('app/1', '1')), caller())), deniedMessage);
     }
   });
 });
@@ -70,10 +70,10 @@ t.test('leases do not bypass permissions', async (t) => {
     const server = cluster.follower();
     const { id } = await server.leaseGrant({ id: 0n, ttl: 60 }, caller(root));
     await server.txn(txnOf(put('roots', '1', id)), caller(root));
-    const denied = 'etcdserver: permission denied';
-    t.equal(await rejectionMessage(server.leaseRevoke(id, alice)), denied);
-    t.equal(await rejectionMessage(server.leaseTimeToLive({ id, keys: true }, alice)), denied);
-    t.equal(await rejectionMessage(server.txn(txnOf(put('mine', '1', id)), alice)), denied);
+    const deniedMessage = 'etcdserver: permission denied';
+    t.equal(await rejectionMessage(server.leaseRevoke(id, alice)), deniedMessage);
+    t.equal(await rejectionMessage(server.leaseTimeToLive({ id, keys: true }, alice)), deniedMessage);
+    t.equal(await rejectionMessage(server.txn(txnOf(put('mine', '1', id)), alice)), deniedMessage);
     const aliceLease = await server.leaseGrant({ id: 0n, ttl: 60 }, alice);
     t.equal(await rejectionMessage(server.txn(txnOf(put('mine', '1', aliceLease.id)), alice)), 'it was not refused');
     t.equal(await rejectionMessage(server.leaseRevoke(aliceLease.id, alice)), 'it was not refused');

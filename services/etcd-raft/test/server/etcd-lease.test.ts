@@ -1,5 +1,5 @@
 import t from 'tap';
-import { caller, EtcdCluster, get, put, rejectionMessage, text, txnOf } from './etcd-cluster.js';
+import { caller, EtcdCluster, readValue, put, rejectionMessage, text, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const electionTimeoutMs = 300;
@@ -17,7 +17,7 @@ async function startCluster(seed: number, config = {}): Promise<EtcdCluster> {
 
 /** Resolves to the time when the key has disappeared. */
 async function waitForDeletion(cluster: EtcdCluster, key: string): Promise<number> {
-  await cluster.waitUntil(async () => (await get(cluster.leader(), key).catch(() => 'unknown')) === undefined);
+  await cluster.waitUntil(async () => (await readValue(cluster.leader(), key).catch(() => 'unknown')) === undefined);
   return cluster.simulation.nowMs;
 }
 
@@ -40,8 +40,8 @@ t.test("followers serve lease requests; an expired lease's keys are deleted in o
     t.strictSame([timeToLive.ttl, timeToLive.grantedTtl, timeToLive.keys.map(text)], [3, 4, ['x', 'y']]);
     t.strictSame((await server.leaseLeases(caller())).ids, [7n], 'the short lease has expired');
     const renewedMs = cluster.simulation.nowMs;
-    const goneMs = await waitForDeletion(cluster, 'x');
-    t.ok(goneMs - renewedMs >= 4_000 && goneMs - renewedMs < 4_000 + revokeDelayMs, `${goneMs - renewedMs}`);
+    const deletedAtMs = await waitForDeletion(cluster, 'x');
+    t.ok(deletedAtMs - renewedMs >= 4_000 && deletedAtMs - renewedMs < 4_000 + revokeDelayMs, `${deletedAtMs - renewedMs}`);
     const { kvs, header: laterHeader } = await server.range({ key: Buffer.from('z') }, caller());
     t.equal(kvs.length, 1);
     t.equal(laterHeader.revision, header.revision + 1);
@@ -80,11 +80,11 @@ t.test('after a leader change, a lease lasts at least its TTL, and still expires
       await cluster.wait(4_000);
       await cluster.leader().leaseKeepAlive(id, caller());
       const renewedMs = cluster.simulation.nowMs;
-      const dead = cluster.leaderName() ?? '';
-      cluster.crash(dead);
+      const oldLeader = cluster.leaderName() ?? '';
+      cluster.crash(oldLeader);
       await cluster.waitUntil(() => cluster.leaderName() !== undefined);
-      const goneMs = await waitForDeletion(cluster, 'x');
-      const livedMs = goneMs - renewedMs;
+      const deletedAtMs = await waitForDeletion(cluster, 'x');
+      const livedMs = deletedAtMs - renewedMs;
       t.ok(livedMs >= 5_000, `lived ${livedMs} ms`);
       t.ok(livedMs < 5_000 + 6 * electionTimeoutMs + revokeDelayMs, `lived ${livedMs} ms`);
     });

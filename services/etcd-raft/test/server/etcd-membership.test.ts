@@ -1,6 +1,6 @@
 import t from 'tap';
 import { clientAddress } from '../../src/server/bootstrap/new-cluster.js';
-import { caller, EtcdCluster, get, put, rejectionMessage, txnOf } from './etcd-cluster.js';
+import { caller, EtcdCluster, readValue, put, rejectionMessage, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const urlOf = (host: string) => [`https://${host}:2380`];
@@ -68,8 +68,8 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     const { member, members } = await follower.memberAdd({ peerUrls: urlOf('d'), isLearner: true }, caller());
     t.match(member, { name: '', isLearner: true });
     t.equal(members.length, 4);
-    const exists = 'etcdserver: Peer URLs already exists';
-    t.equal(await rejectionMessage(follower.memberAdd({ peerUrls: urlOf('d'), isLearner: true }, caller())), exists);
+    const duplicateMessage = 'etcdserver: Peer URLs already exists';
+    t.equal(await rejectionMessage(follower.memberAdd({ peerUrls: urlOf('d'), isLearner: true }, caller())), duplicateMessage);
     t.equal(
       await rejectionMessage(follower.memberAdd({ peerUrls: urlOf('e'), isLearner: true }, caller())),
       'etcdserver: too many learner members in cluster',
@@ -82,7 +82,7 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     await cluster.waitUntil(
       async () => (await rejectionMessage(follower.memberPromote(member.id, caller()))) === 'it was not refused',
     );
-    t.equal(await get(cluster.server('d'), 'k99'), 'x');
+    t.equal(await readValue(cluster.server('d'), 'k99'), 'x');
     t.equal((await listMembers(cluster, cluster.server('d'))).find(({ id }) => id === member.id)?.isLearner, false);
     await cluster.waitUntil(async () => (await listMembers(cluster)).some(({ name }) => name === 'd'));
     t.equal(
@@ -98,7 +98,7 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     t.equal(await rejectionMessage(cluster.server('d').txn(txnOf(put('after', '1')), caller())), 'it was not refused');
     cluster.crash('d');
     await cluster.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
-    t.equal(await get(cluster.server('d'), 'after'), '1');
+    t.equal(await readValue(cluster.server('d'), 'after'), '1');
     t.equal((await listMembers(cluster, cluster.server('d'))).length, 3);
   });
 });
@@ -138,9 +138,9 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
 t.test('while a member is down, no voter is added, and only that member can be removed', async (t) => {
   const cluster = await startCluster(6);
   await cluster.run(async () => {
-    const [down = '', up = ''] = memberNames.filter((name) => name !== cluster.leaderName());
-    const ids = { down: await idOf(cluster, down), up: await idOf(cluster, up) };
-    cluster.crash(down);
+    const [crashedName = '', up = ''] = memberNames.filter((name) => name !== cluster.leaderName());
+    const ids = { down: await idOf(cluster, crashedName), up: await idOf(cluster, up) };
+    cluster.crash(crashedName);
     const tryAddMember = (host: string, isLearner: boolean) =>
       rejectionMessage(cluster.leader().memberAdd({ peerUrls: urlOf(host), isLearner }, caller()));
     // The leader notices an unresponsive member after two election timeouts.
@@ -174,6 +174,6 @@ t.test('peer URLs can be updated, and replication resumes once they are correct 
     t.strictSame([updatedMember?.peerUrls, updatedMember?.name], [urlOf('elsewhere'), moved]);
     await cluster.leader().memberUpdate({ id, peerUrls: urlOf(moved) }, caller());
     await cluster.leader().txn(txnOf(put('k', '1')), caller());
-    t.equal(await get(cluster.server(moved), 'k'), '1');
+    t.equal(await readValue(cluster.server(moved), 'k'), '1');
   });
 });

@@ -4,7 +4,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import type { EtcdServer, WatchSink } from '../../src/etcd-server.js';
 import { restoreSnapshot } from '../../src/server/bootstrap/saved-snapshot.js';
-import { bytes, caller, EtcdCluster, get, put, rejectionMessage, text, txnOf } from './etcd-cluster.js';
+import { bytes, caller, EtcdCluster, readValue, put, rejectionMessage, text, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 
@@ -27,7 +27,7 @@ t.test('every member accepts writes, sees them at once, and serves linearizable 
       const staleRead = { key: bytes(name), serializable: true };
       const { kvs } = await cluster.server(name).range(staleRead, caller());
       t.equal(kvs[0]?.modRevision, header.revision);
-      for (const peerName of memberNames) t.equal(await get(cluster.server(peerName), name), 'x');
+      for (const peerName of memberNames) t.equal(await readValue(cluster.server(peerName), name), 'x');
     }
     await cluster.waitUntil(hasConverged(cluster));
   });
@@ -97,9 +97,9 @@ t.test('a write with too large a response is executed, and the error says so', a
     const value = 'v'.repeat(2 ** 20);
     for (let i = 0; i < 9; i += 1) await cluster.leader().txn(txnOf(put(`k${i}`, value)), caller());
     const deleteAll = { type: 'deleteRange', key: bytes('k'), rangeEnd: bytes('l'), prevKv: true } as const;
-    const expected = { code: 'answerTooLarge', mayHaveExecuted: true, retryable: false };
-    await t.rejects(cluster.follower().txn(txnOf(deleteAll), caller()), expected);
-    t.equal(await get(cluster.leader(), 'k0'), undefined);
+    const expectedError = { code: 'answerTooLarge', mayHaveExecuted: true, retryable: false };
+    await t.rejects(cluster.follower().txn(txnOf(deleteAll), caller()), expectedError);
+    t.equal(await readValue(cluster.leader(), 'k0'), undefined);
   });
 });
 
@@ -123,16 +123,16 @@ t.test('when the leader crashes, writes wait for the election instead of failing
   const cluster = await startCluster(5);
   await cluster.run(async () => {
     await cluster.leader().txn(txnOf(put('k', '1')), caller());
-    const dead = cluster.leaderName() ?? '';
-    cluster.crash(dead);
-    const survivor = cluster.server(memberNames.find((name) => name !== dead) ?? '');
+    const oldLeader = cluster.leaderName() ?? '';
+    cluster.crash(oldLeader);
+    const survivor = cluster.server(memberNames.find((name) => name !== oldLeader) ?? '');
     let outcome = '';
     // The outcome of a write that was sent to the dead leader is unknown; a later write succeeds.
     await rejectionMessage(survivor.txn(txnOf(put('k', '2')), caller()));
     outcome = await rejectionMessage(survivor.txn(txnOf(put('k', '3')), caller()));
     t.equal(outcome, 'it was not refused');
-    await cluster.start(dead, memberNames);
-    await cluster.waitUntil(async () => (await get(cluster.server(dead), 'k')) === '3');
+    await cluster.start(oldLeader, memberNames);
+    await cluster.waitUntil(async () => (await readValue(cluster.server(oldLeader), 'k')) === '3');
     await cluster.waitUntil(hasConverged(cluster));
   });
 });
@@ -231,23 +231,23 @@ t.test('watches move away from a partitioned member, and miss no events', async 
 t.test('a full store refuses puts until space is freed and the alarm is cleared', async (t) => {
   const cluster = await startCluster(7, { quotaBackendBytes: 64 * 1024 });
   await cluster.run(async () => {
-    const full = 'etcdserver: mvcc: database space exceeded';
+    const noSpaceMessage = 'etcdserver: mvcc: database space exceeded';
     let response = '';
-    for (let i = 0; i < 100 && response !== full; i += 1)
+    for (let i = 0; i < 100 && response !== noSpaceMessage; i += 1)
       response = await rejectionMessage(cluster.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), caller()));
-    t.equal(response, full);
+    t.equal(response, noSpaceMessage);
     const { alarms } = await cluster
       .follower()
       .alarm({ action: 'get', memberId: '0'.repeat(16), alarm: 'none' }, caller());
     t.match(alarms, [{ alarm: 'noSpace' }]);
     for (const name of memberNames) {
-      t.equal(await rejectionMessage(cluster.server(name).txn(txnOf(put('small', '1')), caller())), full);
-      t.equal(await rejectionMessage(cluster.server(name).leaseGrant({ id: 0n, ttl: 10 }, caller())), full);
+      t.equal(await rejectionMessage(cluster.server(name).txn(txnOf(put('small', '1')), caller())), noSpaceMessage);
+      t.equal(await rejectionMessage(cluster.server(name).leaseGrant({ id: 0n, ttl: 10 }, caller())), noSpaceMessage);
       t.match((await cluster.server(name).status(caller())).errors[0], / alarm:NOSPACE /);
     }
-    const deleted = await cluster.follower().txn(txnOf({ type: 'deleteRange', key: bytes('k') }), caller());
-    t.match(deleted.responses, [{ type: 'deleteRange', deleted: 1 }]);
-    await cluster.follower().compact({ revision: deleted.header.revision, physical: true }, caller());
+    const deletion = await cluster.follower().txn(txnOf({ type: 'deleteRange', key: bytes('k') }), caller());
+    t.match(deletion.responses, [{ type: 'deleteRange', deleted: 1 }]);
+    await cluster.follower().compact({ revision: deletion.header.revision, physical: true }, caller());
     await cluster.wait(1_000);
     for (const name of memberNames) await cluster.server(name).defragment(caller());
     await cluster.leader().alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, caller());
@@ -269,7 +269,7 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
     await cluster.startAll(memberNames);
     await cluster.waitUntil(hasConverged(cluster));
     const restartedServer = cluster.follower();
-    t.equal(await get(restartedServer, 'k3'), '59');
+    t.equal(await readValue(restartedServer, 'k3'), '59');
     t.strictSame((await restartedServer.memberList({ linearizable: true }, caller())).members, members);
     t.strictSame((await restartedServer.auth.roleList(caller())).roles, ['reader']);
     t.equal((await restartedServer.status(caller())).header.revision, statusBeforeCrash.header.revision);
@@ -277,7 +277,7 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
     t.strictSame(timeToLive.keys.map(text), ['leased']);
     t.ok(timeToLive.ttl > 590);
     await restartedServer.leaseRevoke(id, caller());
-    t.equal(await get(restartedServer, 'leased'), undefined);
+    t.equal(await readValue(restartedServer, 'leased'), undefined);
   });
 });
 
@@ -316,7 +316,7 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
       }
       await restored.startAll(newMemberNames);
       const server = restored.follower();
-      t.equal(await get(server, 'a'), '1');
+      t.equal(await readValue(server, 'a'), '1');
       t.strictSame((await server.leaseTimeToLive({ id, keys: true }, caller())).keys.map(text), ['a']);
       t.strictSame((await server.auth.roleList(caller())).roles, ['reader']);
       const { members } = await server.memberList({ linearizable: true }, caller());
@@ -325,7 +325,7 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
       t.equal(laterWrite.header.revision, header.revision + 1);
       for (const name of newMemberNames) restored.crash(name);
       await restored.startAll(newMemberNames);
-      t.equal(await get(restored.leader(), 'c'), '3');
+      t.equal(await readValue(restored.leader(), 'c'), '3');
     });
   });
 });

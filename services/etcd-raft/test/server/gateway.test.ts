@@ -66,7 +66,7 @@ t.test('an election has one leader, and observers see every change of leader or 
   const { leader: alice } = await campaign('alice');
   const { ttl } = await member.request(leaseMethods.timeToLive, { id: alice?.lease ?? 0n });
   t.ok(ttl > 50 && ttl <= 60, 'a campaign without a lease gets one of 60 s');
-  const elected = campaign('bob');
+  const bobCampaign = campaign('bob');
   await waitForCandidates('office', 2);
   const { kv } = await member.request(electionMethods.leader, { name });
   t.equal(text(kv?.value), 'alice');
@@ -75,7 +75,7 @@ t.test('an election has one leader, and observers see every change of leader or 
   await waitForValue('alice, still');
   await member.request(electionMethods.resign, { leader: alice });
   await waitForValue('bob');
-  t.equal(text((await elected).leader?.name), 'office');
+  t.equal(text((await bobCampaign).leader?.name), 'office');
   t.strictSame(received, ['alice', 'alice, still', 'bob']);
   observer.on('error', () => undefined);
   observer.cancel();
@@ -162,8 +162,8 @@ t.test('watches handle an int64 id and a negative start revision, and ignore unk
   stream.write({ cancel: { watchId: int64Max } });
   t.match(await responses(1), [{ watchId: int64Max, canceled: true }]);
   // A create request with the filters 9 (unknown) and 1 (NODELETE).
-  const filters = Buffer.from('0a070a0169 2a020901'.replace(' ', ''), 'hex');
-  t.strictSame(etcdMessages.watchRequest.decode(filters).create?.filters, ['noDelete']);
+  const encodedRequest = Buffer.from('0a070a0169 2a020901'.replace(' ', ''), 'hex');
+  t.strictSame(etcdMessages.watchRequest.decode(encodedRequest).create?.filters, ['noDelete']);
   stream.on('error', () => undefined);
   stream.cancel();
 });

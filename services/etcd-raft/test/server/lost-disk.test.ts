@@ -8,7 +8,7 @@ import t from 'tap';
 import { backupMethods } from '../../src/backup/contract.js';
 import { MemberFolder } from '../../src/backup/member-folder.js';
 import { withHash } from '../../src/bolt/with-hash.js';
-import { bytes, caller, EtcdCluster, get, put, tlsOf, txnOf } from './etcd-cluster.js';
+import { bytes, caller, EtcdCluster, readValue, put, tlsOf, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
 const members = Object.fromEntries(memberNames.map((host) => [host, { host, port: 2380 }]));
@@ -44,11 +44,11 @@ t.test('a copy that was corrupted in transit is refused before the old data is r
   const cluster = new EtcdCluster(1);
   await cluster.run(async () => {
     await startWithData(cluster);
-    async function* damaged() {
+    async function* corruptedChunks() {
       for await (const piece of withHash((await cluster.leader().snapshot(caller())).chunks))
         yield piece.fill(255, 0, 1);
     }
-    await t.rejects(folderOf(cluster, 'a').stage('id', damaged()), /the copy of the backup is damaged/);
+    await t.rejects(folderOf(cluster, 'a').stage('id', corruptedChunks()), /the copy of the backup is damaged/);
     t.not((await cluster.simulation.world('a').disk.list('/data/wal')).length, 0, 'the log is kept');
   });
 });
@@ -93,7 +93,7 @@ t.test('an initial member that starts late still joins', async (t) => {
     await writeKey(cluster, 'early');
     await cluster.start('c', memberNames);
     await cluster.wait(1_000);
-    t.equal(await get(cluster.server('c'), 'early'), 'yes');
+    t.equal(await readValue(cluster.server('c'), 'early'), 'yes');
   });
 });
 
@@ -172,7 +172,7 @@ async function mistakesAfterRestore(revision: number): Promise<string[]> {
     const nextRevision = (await writeKey(cluster, 'new')).header.revision;
     const mistakes = {
       'the state is not that of the snapshot':
-        kept === undefined || (await get(cluster.leader(), 'lost')) === 'yes',
+        kept === undefined || (await readValue(cluster.leader(), 'lost')) === 'yes',
       'a revision repeats': nextRevision <= lastSeenRevision,
       'the revision of a key goes back': (kept?.modRevision ?? 0) <= lastSeenRevision,
       'the watcher keeps a key that is gone':

@@ -76,9 +76,9 @@ t.test('a watch without a start revision reports the current revision, then prog
   await write(store, put('zz'));
   watch.requestProgress();
   t.match((await responses.next()).value, { header: { revision: 3 }, events: { length: 0 } });
-  const finished = responses.next();
+  const finalResult = responses.next();
   watch.close();
-  t.equal((await finished).done, true);
+  t.equal((await finalResult).done, true);
 });
 
 t.test('compacted revisions are refused, for reads and watches', async (t) => {
@@ -107,10 +107,10 @@ t.test('two stores are independent; closing a store fails its watches and later 
   t.strictSame((await secondStore.range(lettersRange)).kvs, []);
   const responses = firstStore.watch(lettersRange)[Symbol.asyncIterator]();
   await responses.next();
-  const finished = errorCodeOf(responses.next());
+  const watchErrorCode = errorCodeOf(responses.next());
   await firstStore.close();
   await firstStore.close();
-  t.equal(await finished, 'unavailable');
+  t.equal(await watchErrorCode, 'unavailable');
   t.not(await errorCodeOf(write(firstStore, put('c'))), 'none');
   t.equal((await write(secondStore, put('c'))).header.revision, 2);
 });

@@ -14,7 +14,7 @@ const appendMessage = (to: string, index: number, bytes = 10): RaftMessage => ({
   commit: index - 1,
   entries: makeEntries(index, 1, [new Uint8Array(bytes)]),
 });
-const heartbeat = (to: string, round: number): RaftMessage => ({
+const heartbeatMessage = (to: string, round: number): RaftMessage => ({
   from: 'a',
   to,
   term: 1,
@@ -67,9 +67,9 @@ t.test('a spare follower gets a burst of writes as one batch after 2 ms', async 
 
 t.test('consecutive delayed heartbeats are merged, and keep their order relative to entries', async (t) => {
   const { spares, collectSentUntil } = setUp();
-  for (const round of [1, 2, 3]) spares.send(heartbeat('c', round));
+  for (const round of [1, 2, 3]) spares.send(heartbeatMessage('c', round));
   spares.send(appendMessage('c', 1));
-  for (const round of [4, 5]) spares.send(heartbeat('c', round));
+  for (const round of [4, 5]) spares.send(heartbeatMessage('c', round));
   t.strictSame(await collectSentUntil(10), [
     'c: heartbeat 1 at 0',
     'c: heartbeat 3 at 2',

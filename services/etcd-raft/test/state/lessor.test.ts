@@ -68,9 +68,9 @@ t.test('only leases longer than the checkpoint interval are checkpointed, once p
   leases.grant(1n, 300, 0);
   leases.grant(2n, 1_000, 0);
   t.strictSame(leases.takeCheckpoints(299_999), []);
-  const due = leases.takeCheckpoints(300_000);
-  t.strictSame(due, [{ id: 2n, remainingTtl: 700 }]);
-  leases.checkpoint(due, 300_010);
+  const dueCheckpoints = leases.takeCheckpoints(300_000);
+  t.strictSame(dueCheckpoints, [{ id: 2n, remainingTtl: 700 }]);
+  leases.checkpoint(dueCheckpoints, 300_010);
   t.strictSame(leases.takeCheckpoints(600_010), [{ id: 2n, remainingTtl: 400 }]);
 });
 
@@ -83,9 +83,9 @@ t.test('leases expire in order, a limited number at a time, also after renewals'
   const seenIds = new Set<bigint>();
   let lastExpiryMs = 0;
   for (let turn = 0; turn < 4; turn += 1) {
-    const due = leases.takeExpired(100_000);
-    t.ok(due.length <= leaseLimits.revokesMax);
-    for (const id of due) {
+    const expiredIds = leases.takeExpired(100_000);
+    t.ok(expiredIds.length <= leaseLimits.revokesMax);
+    for (const id of expiredIds) {
       t.notOk(seenIds.has(id));
       const expiresAtMs = (id <= 600n ? 1_000 : 0) + (2 + (Number(id) % 7)) * 1_000;
       t.ok(expiresAtMs >= lastExpiryMs);

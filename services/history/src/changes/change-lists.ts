@@ -47,26 +47,26 @@ export async function listRollouts(log: ChangeLog, query: Query): Promise<Rollou
 export async function listDifferences(log: ChangeLog, query: Query): Promise<DifferenceList> {
   const [fromRevision, to] = [readRevision(query.fields, 'from'), readRevision(query.fields, 'to')];
   const search = { afterRevision: Math.min(fromRevision, to), untilRevision: Math.max(fromRevision, to) };
-  const firstAndLast = new Map<string, { first: Change; last: Change }>();
+  const firstAndLastByKey = new Map<string, { first: Change; last: Change }>();
   for await (const change of matchingChanges(log, query, search)) {
     const key = `${change.group}/${change.resource}/${change.namespace}/${change.name}`;
-    const { first, last } = firstAndLast.get(key) ?? { first: change, last: change };
-    firstAndLast.set(key, {
+    const { first, last } = firstAndLastByKey.get(key) ?? { first: change, last: change };
+    firstAndLastByKey.set(key, {
       first: change.revision < first.revision ? change : first,
       last: change.revision > last.revision ? change : last,
     });
-    if (firstAndLast.size > differencesMax)
+    if (firstAndLastByKey.size > differencesMax)
       throw new WireError(
         'resourceExhausted',
         `more than ${differencesMax} objects have changed: choose a namespace or an object`,
       );
   }
-  const differences = [...firstAndLast]
+  const differences = [...firstAndLastByKey]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([, { first, last }]): DifferenceList['differences'] => {
       const { group, resource, namespace, name } = last;
-      const exists = [first.type !== 'created', last.type !== 'deleted'];
-      const [existsAtFrom, existsAtTo] = fromRevision <= to ? exists : exists.reverse();
+      const existsBeforeAndAfter = [first.type !== 'created', last.type !== 'deleted'];
+      const [existsAtFrom, existsAtTo] = fromRevision <= to ? existsBeforeAndAfter : existsBeforeAndAfter.reverse();
       if (!existsAtFrom && !existsAtTo) return [];
       return [
         { group, resource, namespace, name, type: existsAtFrom ? (existsAtTo ? 'updated' : 'deleted') : 'created' },

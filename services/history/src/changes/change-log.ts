@@ -69,7 +69,7 @@ export class ChangeLog implements LaneSink {
   }
 
   /** Reports each change once it is stored. */
-  follow(listener: (record: StoredChange) => void): void {
+  onChange(listener: (record: StoredChange) => void): void {
     this.#listeners.push(listener);
   }
 
@@ -97,8 +97,8 @@ export class ChangeLog implements LaneSink {
     const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = search;
     const { afterRevision = 0, untilRevision = Number.POSITIVE_INFINITY } = search;
     for await (const block of this.log.search(search)) {
-      const [lowest, highest] = block.head.revisions;
-      if (highest <= afterRevision || lowest > untilRevision) continue;
+      const [lowest, highestRevision] = block.head.revisions;
+      if (highestRevision <= afterRevision || lowest > untilRevision) continue;
       if (search.byPeople && block.head.byPrograms) continue;
       for (const line of linesOf(block).reverse()) {
         const record = parse(line);

@@ -31,9 +31,9 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
    */
   const lastContactMs = (silentMs: number) => telemetry.tracer.nowMs() - silentMs - limits.quietMs;
   let lostMs = 0;
-  const following = sources.each(async (source) => {
+  const sourceWatch = sources.runForEach(async (source) => {
     if (!isApiserver(source)) return;
-    const stop = source.follow((event) => {
+    const stop = source.onConnectionChange((event) => {
       if (event === 'refused') return;
       // Contact with the apiserver was lost, so its last writes may not have been recorded. Take new
       // snapshots.
@@ -43,7 +43,7 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
     await waitForAbort(source.over);
     stop();
   });
-  const backgroundTasks = Promise.all([following, snapshots.run()]);
+  const backgroundTasks = Promise.all([sourceWatch, snapshots.run()]);
   return {
     lanes: {},
     methods: {

@@ -42,11 +42,11 @@ export class Latest<T> {
   #trim(): void {
     const retainedEntries: Entry<T>[] = [];
     const seenKeys = new Set<string | undefined>();
-    const distinct = this.#entries
+    const distinctEntries = this.#entries
       .sort((a, b) => b.timeMs - a.timeMs)
       .filter(({ key }) => key === undefined || (!seenKeys.has(key) && seenKeys.add(key)));
     this.#bytes = 0;
-    for (const entry of distinct) {
+    for (const entry of distinctEntries) {
       const isFull = retainedEntries.length >= this.#limit || this.#bytes + entry.bytes > responseBytesMax;
       if (isFull) {
         this.cutoffMs = Math.max(this.cutoffMs, entry.timeMs);
@@ -55,7 +55,7 @@ export class Latest<T> {
       retainedEntries.push(entry);
       this.#bytes += entry.bytes;
     }
-    this.omittedCount += distinct.length - retainedEntries.length;
+    this.omittedCount += distinctEntries.length - retainedEntries.length;
     this.#entries = retainedEntries;
   }
 }

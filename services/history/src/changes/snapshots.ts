@@ -56,18 +56,18 @@ export class Snapshots {
    * When each kind must be listed again, on the monotonic clock. A kind without an entry has not changed
    * since its snapshot.
    */
-  readonly #dueMs = new Map<KindInfo, number>();
+  readonly #refreshAtMs = new Map<KindInfo, number>();
 
   constructor(context: RecorderContext, api: ApiTransport, changes: ChangeLog) {
     this.#context = context;
     this.#api = api;
     this.#changes = changes;
     const delayMs = Math.min(refreshMs, context.folder.limits.ageMaxMs / 2);
-    changes.follow(({ change: { group, resource, revision, heartbeats } }) => {
+    changes.onChange(({ change: { group, resource, revision, heartbeats } }) => {
       const kind = listedKinds.find((listed) => listed.resource === resource && listed.group === group);
       if (kind === undefined || heartbeats !== undefined) return;
       this.#lastRevisions.set(qualifiedResource(kind), revision);
-      if (!this.#dueMs.has(kind)) this.#dueMs.set(kind, context.world.clock.monotonicMs() + delayMs);
+      if (!this.#refreshAtMs.has(kind)) this.#refreshAtMs.set(kind, context.world.clock.monotonicMs() + delayMs);
     });
   }
 
@@ -85,7 +85,7 @@ export class Snapshots {
 
   /** Schedules a new list of every kind. Each snapshot stays available until it is replaced. */
   invalidate(): void {
-    for (const kind of listedKinds) this.#dueMs.set(kind, 0);
+    for (const kind of listedKinds) this.#refreshAtMs.set(kind, 0);
   }
 
   /** Refreshes the snapshots until the history service stops. */
@@ -100,15 +100,15 @@ export class Snapshots {
 
   async #refresh(): Promise<void> {
     const { world, stopping, telemetry } = this.#context;
-    for (const [kind, dueMs] of [...this.#dueMs]) {
-      if (stopping.aborted || dueMs > world.clock.monotonicMs()) continue;
-      this.#dueMs.delete(kind);
+    for (const [kind, refreshAtMs] of [...this.#refreshAtMs]) {
+      if (stopping.aborted || refreshAtMs > world.clock.monotonicMs()) continue;
+      this.#refreshAtMs.delete(kind);
       try {
         this.#snapshotsByResource.set(qualifiedResource(kind), await this.#takeSnapshot(kind));
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         telemetry.log.debug({ resource: kind.resource, reason: error.message }, 'cannot take a snapshot');
-        this.#dueMs.set(kind, dueMs);
+        this.#refreshAtMs.set(kind, refreshAtMs);
         return;
       }
     }

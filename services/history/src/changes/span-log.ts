@@ -71,12 +71,12 @@ export class SpanLog implements LaneSink {
 
 const routinePaths = /^\/apis\/(coordination|authorization|authentication)\.k8s\.io\//;
 /** Spans that routine requests have too, so they do not make a trace notable. */
-const generalSpans = /^(raft |admission |watch leases$|store txn$)/;
+const commonSpanNames = /^(raft |admission |watch leases$|store txn$)/;
 
 /** Reports whether the span shows that its trace does more than read, review, or renew a Lease. */
 function isNotable({ name, attributes }: SpanRecord): boolean {
   const method = attributes['http.request.method'];
-  if (method === undefined) return !generalSpans.test(name);
+  if (method === undefined) return !commonSpanNames.test(name);
   return method !== 'GET' && method !== 'HEAD' && !routinePaths.test(String(attributes['url.path']));
 }
 
@@ -87,11 +87,11 @@ function copyLine({ span, text }: SpanLine): SpanLine {
 
 function trimToByteLimit(lines: readonly SpanLine[]): readonly SpanLine[] {
   let bytes = 0;
-  const excess = lines.findLastIndex(({ text }) => {
+  const lastDroppedIndex = lines.findLastIndex(({ text }) => {
     bytes += text.length;
     return bytes > undecidedBytesMax;
   });
-  return lines.slice(excess + 1);
+  return lines.slice(lastDroppedIndex + 1);
 }
 
 async function appendBlock(log: TaggedLog<SpanHead>, lines: readonly SpanLine[], cursor: Cursor | undefined) {

@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib';
 const filterBits = 2 ** 17;
 const probes = 3;
 
-export function hashOf(tag: string): number {
+export function hashTag(tag: string): number {
   return crc32(tag);
 }
 

@@ -2,7 +2,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { World } from '@kubelab/world';
 import type { Block, BlockHead, Cursor } from '../storage/block.js';
 import type { Period, Segment, SegmentLog } from '../storage/segment-log.js';
-import { hashOf, TagFilter } from './tag-filter.js';
+import { hashTag, TagFilter } from './tag-filter.js';
 
 /** A search lets other work run after this long. */
 const turnMs = 10;
@@ -77,16 +77,16 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
   async *search(search: Search): AsyncGenerator<Block<Head>> {
     const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY, after, cutoffMs, signal } = search;
     const { clock, timers } = this.#world;
-    const hashes = search.tags && new Set(tagHashes(search.tags));
+    const anyOfHashes = search.tags && new Set(tagHashes(search.tags));
     const required = tagHashes(search.requiredTags ?? []);
     const isTagged = ({ tags }: TaggedHead) =>
-      (!hashes || tags.some((tag) => hashes.has(tag))) && required.every((tag) => tags.includes(tag));
+      (!anyOfHashes || tags.some((tag) => anyOfHashes.has(tag))) && required.every((tag) => tags.includes(tag));
     const isInPeriod = ({ fromMs, toMs }: BlockHead) =>
       fromMs <= untilMs && toMs >= Math.max(sinceMs, cutoffMs?.() ?? 0);
     let yieldedAtMs = clock.monotonicMs();
     for (const segment of this.#log.segments(search).toReversed()) {
       if (segment.number < (after?.segment ?? 0)) return;
-      if (!isInPeriod(segment) || this.#lacksTags(segment, hashes, required)) continue;
+      if (!isInPeriod(segment) || this.#lacksTags(segment, anyOfHashes, required)) continue;
       signal.throwIfAborted();
       const blocks = await this.#readBlocks(segment, segment.number === after?.segment ? after.bytes : 0);
       for (const block of blocks.reverse()) {
@@ -101,13 +101,13 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
 
   #lacksTags(
     segment: Segment,
-    hashes: ReadonlySet<number> | undefined,
+    anyOfHashes: ReadonlySet<number> | undefined,
     required: readonly number[],
   ): boolean {
     const cachedFilter = this.#filters.get(segment);
     if (cachedFilter?.bytes !== segment.bytes) return false;
     const lacks = (hash: number) => !cachedFilter.filter.mayHave(hash);
-    return required.some(lacks) || (hashes !== undefined && [...hashes].every(lacks));
+    return required.some(lacks) || (anyOfHashes !== undefined && [...anyOfHashes].every(lacks));
   }
 
   async #readBlocks(segment: Segment, start: number): Promise<Block<Head>[]> {
@@ -120,7 +120,7 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
 }
 
 export function tagHashes(tags: Iterable<string>): number[] {
-  return [...new Set(tags)].map(hashOf);
+  return [...new Set(tags)].map(hashTag);
 }
 
 export function linesOf({ body }: Block<BlockHead>): string[] {

@@ -60,17 +60,17 @@ export function addSummary(summaries: Map<string, TraceSummary>, partialSummary:
   // Break ties by depth, because in a simulation a span and its children have the same start time.
   const isEarlier =
     (partialSummary.startMs - existingSummary.startMs || depthOf(partialSummary) - depthOf(existingSummary) || existingSummary.lastMs - partialSummary.lastMs) < 0;
-  const [early, late] = isEarlier ? [partialSummary, existingSummary] : [existingSummary, partialSummary];
+  const [earlierPart, late] = isEarlier ? [partialSummary, existingSummary] : [existingSummary, partialSummary];
   const union = (a: readonly string[] = [], b: readonly string[] = []) =>
     [...new Set([...a, ...b])].slice(0, namesMax);
   summaries.set(partialSummary.traceId, {
-    ...early,
-    lastMs: Math.max(early.lastMs, late.lastMs),
-    spans: early.spans + late.spans,
-    components: union(early.components, late.components),
-    mentions: union(early.mentions, late.mentions),
-    request: primaryRequest(early.request, late.request),
-    error: early.error ?? late.error,
+    ...earlierPart,
+    lastMs: Math.max(earlierPart.lastMs, late.lastMs),
+    spans: earlierPart.spans + late.spans,
+    components: union(earlierPart.components, late.components),
+    mentions: union(earlierPart.mentions, late.mentions),
+    request: primaryRequest(earlierPart.request, late.request),
+    error: earlierPart.error ?? late.error,
   });
 }
 

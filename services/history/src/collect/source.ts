@@ -2,7 +2,7 @@ import { dialWire, type MayChange, PerEntry, type WireContext } from '@kubelab/w
 import { type Address, waitForAbort, type TlsMaterial } from '@kubelab/world';
 import type { Source, Sources } from '../recorder.js';
 
-type Listener = Parameters<Source['follow']>[0];
+type Listener = Parameters<Source['onConnectionChange']>[0];
 
 /**
  * Maintains a connection to each cluster component (a source) from which the history service collects
@@ -26,7 +26,7 @@ export function dialSources(
   });
   return {
     list: () => sources.values(),
-    each: async (work) => {
+    runForEach: async (work) => {
       const activeTasks = new Set<Promise<void>>();
       const startTask = (source: Source) => {
         const task = work(source).finally(() => activeTasks.delete(task));
@@ -51,14 +51,14 @@ function dialSource(context: WireContext, tls: TlsMaterial, name: string, addres
     to: name,
     opened: () => notifyListeners('opened'),
     onRefused: (machine?: string) => notifyListeners('refused', machine),
-    lost: (_server, how) => notifyListeners(how),
+    lost: (_server, reason) => notifyListeners(reason),
   });
   const removal = new AbortController();
   return {
     name,
     client,
     over: removal.signal,
-    follow: (listener: Listener) => {
+    onConnectionChange: (listener: Listener) => {
       listeners.add(listener);
       return () => void listeners.delete(listener);
     },

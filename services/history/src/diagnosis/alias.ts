@@ -1,20 +1,20 @@
 import type { Service } from '@kubelab/api';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { prependSymptom, finding, get, refOf } from './findings.js';
+import { prependSymptom, createFinding, get, refOf } from './findings.js';
 
 /**
  * Diagnoses a Service of type ExternalName. If it points to another Service in the cluster, checks that the
  * target exists. Any other external name is assumed to work.
  */
-export async function diagnoseAlias(evidence: Evidence, service: Service): Promise<Finding> {
+export async function diagnoseExternalName(evidence: Evidence, service: Service): Promise<Finding> {
   const ref = refOf(service);
   const { externalName = '' } = service.spec ?? {};
   const text = `is a DNS alias of ${externalName}`;
   const [, name, namespace] = /^([^.]+)\.([^.]+)\.svc\.cluster\.local\.?$/.exec(externalName) ?? [];
-  if (name === undefined || namespace === undefined) return finding('works', ref, text);
+  if (name === undefined || namespace === undefined) return createFinding('works', ref, text);
   const target = { kind: 'Service', namespace, name };
-  if ((await get(evidence, 'Service', target)) !== undefined) return finding('works', ref, text);
+  if ((await get(evidence, 'Service', target)) !== undefined) return createFinding('works', ref, text);
   const changes = await blame(evidence, deletionOf(target), {
     ...ref,
     fields: /^spec\.(type|externalName)$/,
@@ -23,6 +23,6 @@ export async function diagnoseAlias(evidence: Evidence, service: Service): Promi
   return prependSymptom(
     ref,
     'cannot be resolved',
-    prependSymptom(ref, text, finding('broken', target, 'does not exist', changes.slice(-1))),
+    prependSymptom(ref, text, createFinding('broken', target, 'does not exist', changes.slice(-1))),
   );
 }

@@ -18,7 +18,7 @@ export interface Suspect extends Scope {
    * The states before and after the edit must pass this test. A state is undefined if the object did not
    * exist.
    */
-  readonly did?: (before: KubeObject | undefined, after: KubeObject | undefined) => boolean;
+  readonly matchesEdit?: (before: KubeObject | undefined, after: KubeObject | undefined) => boolean;
   readonly sinceMs?: number | undefined;
   /** Edits after this time are ignored, because they followed the failure and may be attempts to fix it. */
   readonly untilMs?: number | undefined;
@@ -30,13 +30,13 @@ export interface Suspect extends Scope {
 }
 
 /** Matches an edit if `test` was false before the edit and is true after it. */
-export function becameTrue(test: (object: KubeObject | undefined) => boolean): NonNullable<Suspect['did']> {
+export function becameTrue(test: (object: KubeObject | undefined) => boolean): NonNullable<Suspect['matchesEdit']> {
   return (before, after) => !test(before) && test(after);
 }
 
 /** Matches the edit that deleted an object or marked it for deletion. */
 export function deletionOf(scope: Scope): Suspect {
-  return { ...scope, did: becameTrue((object) => !object || Boolean(object.metadata.deletionTimestamp)) };
+  return { ...scope, matchesEdit: becameTrue((object) => !object || Boolean(object.metadata.deletionTimestamp)) };
 }
 
 /** Returns the changes that match the suspects, oldest first. */
@@ -44,11 +44,11 @@ export async function blame(evidence: Evidence, ...suspects: readonly Suspect[])
   const changes: ObjectChange[] = [];
   const creations: ObjectChange[] = [];
   for (const suspect of suspects) {
-    const [latestChange, ...earlier] = matchingChanges(await evidence.edits(suspect), suspect);
+    const [latestChange, ...earlierChanges] = matchingChanges(await evidence.edits(suspect), suspect);
     if (latestChange === undefined) continue;
     (latestChange.type === 'created' && suspect.creation !== 'counts' ? creations : changes).push(latestChange);
     // If a workload never worked after several edits, any of them can be the cause.
-    if (suspect.isInferred) changes.push(...earlier.filter((change) => isStillInEffect(change, latestChange)));
+    if (suspect.isInferred) changes.push(...earlierChanges.filter((change) => isStillInEffect(change, latestChange)));
   }
   return (changes.length > 0 ? changes : creations).sort((a, b) => a.timeMs - b.timeMs).slice(-changesMax);
 }
@@ -85,7 +85,7 @@ function isStillInEffect({ type, fields }: ObjectChange, latestChange: ObjectCha
 
 /** Returns the edits that match the suspect, latest first. */
 function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange[] {
-  const { fields: fieldPattern = /./, only = () => true, did = () => true, isInferred = false } = suspect;
+  const { fields: fieldPattern = /./, only = () => true, matchesEdit = () => true, isInferred = false } = suspect;
   const changes: ObjectChange[] = [];
   for (const edit of edits.toReversed()) {
     const { kind, namespace, name, type, user, manager, timeMs } = edit.change;
@@ -97,7 +97,7 @@ function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange
     if ((type === 'updated' && before === undefined) || timeMs < (suspect.sinceMs ?? 0)) break;
     const isCleared =
       edit.workedMs > (suspect.ruledOutAfterMs ?? 0) || (type === 'created' && suspect.creation === 'never');
-    if (!isCleared && timeMs <= (suspect.untilMs ?? timeMs) && did(before, after)) {
+    if (!isCleared && timeMs <= (suspect.untilMs ?? timeMs) && matchesEdit(before, after)) {
       const hasFields = type === 'updated' || (type === 'created' && suspect.fields !== undefined);
       const fields = hasFields
         ? changedFields(edit).filter((change) => fieldPattern.test(change.field) && only(change))

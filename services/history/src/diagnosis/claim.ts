@@ -2,7 +2,7 @@ import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
 import { claimChainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { prependSymptom, finding, get, refOf, warningOf, worst } from './findings.js';
+import { prependSymptom, createFinding, get, refOf, warningOf, worst } from './findings.js';
 import { diagnoseMissing, referenceTo } from './missing.js';
 import { diagnoseRejectedClaim } from './rejected-creation.js';
 import { kubectlArgsOf } from './words.js';
@@ -39,13 +39,13 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
   const ref = refOf(claim);
   const { storageClassName = '', volumeName = '' } = claim.spec ?? {};
   if (claim.metadata.deletionTimestamp)
-    return finding(
+    return createFinding(
       'broken',
       ref,
       'is being deleted, so no new pod can use it',
       await blame(evidence, deletionOf(ref)),
     );
-  if (claim.status?.phase === 'Bound') return finding('works', ref, `is bound to the volume ${volumeName}`);
+  if (claim.status?.phase === 'Bound') return createFinding('works', ref, `is bound to the volume ${volumeName}`);
   const kind = volumeName === '' ? 'StorageClass' : 'PersistentVolume';
   const needed = { kind, namespace: '', name: volumeName || storageClassName };
   const classOrVolume = await get(evidence, kind, needed);
@@ -54,7 +54,7 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
   const warning = await warningOf(evidence, claim, /Failed|Mismatch/);
   if (warning !== undefined || classOrVolume === undefined) {
     const reason = warning?.message ?? 'it has no StorageClass, and no available PersistentVolume matches';
-    return finding(
+    return createFinding(
       'broken',
       ref,
       `is not bound: ${reason}`,
@@ -67,7 +67,7 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
   const isUsed = (await evidence.list('Pod', ref.namespace)).some((pod) =>
     claimNamesOf(pod).includes(ref.name),
   );
-  return finding(
+  return createFinding(
     needsPod && !isUsed ? 'works' : 'waiting',
     ref,
     needsPod
@@ -108,7 +108,7 @@ export async function diagnoseClaims(
         ...claimFinding,
         changes: [...claimFinding.changes, ...referenceChanges].sort((a, b) => a.timeMs - b.timeMs),
       });
-    else if (isAwaited) findings.push(finding('waiting', ref, `is ${text}`));
+    else if (isAwaited) findings.push(createFinding('waiting', ref, `is ${text}`));
   }
   return worst(findings);
 }

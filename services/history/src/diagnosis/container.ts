@@ -1,12 +1,12 @@
 import type { Probe } from '@kubelab/api';
 import { blame, markCircumstantial, type Suspect } from './blame.js';
 import type { Finding } from './contract.js';
-import { prependSymptom, conditionOf, finding, markExpected, refOf, timeOf, warningOf } from './findings.js';
+import { prependSymptom, conditionOf, createFinding, markExpected, refOf, timeOf, warningOf } from './findings.js';
 import { listeningOn } from './listening.js';
 import { diagnoseConfigError } from './missing.js';
 import { startupGraceMs } from './on-time.js';
 import { targetPortOf } from './ports.js';
-import { type ContainerCase, explainProgram } from './program-failure.js';
+import { type ContainerCase, explainProgramFailure } from './program-failure.js';
 import { configEditSuspects } from './settings.js';
 import { controllerOf } from './workload-state.js';
 
@@ -37,7 +37,7 @@ export async function diagnoseContainer(context: ContainerCase): Promise<Finding
     const settings = await diagnoseConfigError(evidence, message, source);
     if (settings !== undefined) return prependSymptom(ref, text, settings);
     const suspect = { ...source, fields: new RegExp(programFields), isInferred: true };
-    return finding('broken', ref, `${text}: ${message}`, await blame(evidence, suspect));
+    return createFinding('broken', ref, `${text}: ${message}`, await blame(evidence, suspect));
   }
   // A running init container may be reported as ready, but the pod waits until it exits.
   const blocksPod =
@@ -80,7 +80,7 @@ async function diagnoseImage(context: ContainerCase): Promise<Finding> {
     : containerSuspect(context, 'image');
   const only: Suspect['only'] = (change) =>
     !/\.(image|reference)$/.test(change.field) || change.new === JSON.stringify(image);
-  return finding('broken', refOf(pod), text, await blame(evidence, { ...suspect, only }));
+  return createFinding('broken', refOf(pod), text, await blame(evidence, { ...suspect, only }));
 }
 
 /**
@@ -102,7 +102,7 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
   const logLine = sinceMs > 0 && logQuery.untilMs > 0 ? await evidence.lastLogLine(pod, logQuery) : undefined;
   const output = logLine === undefined ? '' : await evidence.redactOutput(pod, logLine);
   const failureFinding = async (text: string, ...suspects: Suspect[]): Promise<Finding> => ({
-    ...finding(
+    ...createFinding(
       'broken',
       ref,
       `has a failing container: ${container.name} ${text}`,
@@ -137,30 +137,30 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
       steadyMs + toleratedMs(container.livenessProbe) + graceMs,
     );
     const restarted = await failureFinding(`was restarted by the kubelet: ${warning.message}`, suspect);
-    return explainProgram(context, restarted, { output: `${warning.message} ${output}`, sinceMs });
+    return explainProgramFailure(context, restarted, { output: `${warning.message} ${output}`, sinceMs });
   }
-  const exited = await failureFinding(
+  const exitFinding = await failureFinding(
     `terminated with exit code ${exitCode}`,
     inferredSuspect(programFields),
     ...configSuspects(context),
   );
   const previous = status.state?.terminated ? '' : ' --previous';
   const remedy = `To see its logs, run 'kubectl logs -n ${ref.namespace} ${ref.name} -c ${container.name}${previous}'.`;
-  return explainProgram(context, { ...exited, remedy }, { output, sinceMs });
+  return explainProgramFailure(context, { ...exitFinding, remedy }, { output, sinceMs });
 }
 
 async function diagnoseInit(context: ContainerCase, startedMs: number): Promise<Finding> {
   const { evidence, pod, container, status } = context;
   const text = `is waiting for its init container ${container.name} to finish`;
   if (evidence.nowMs - startedMs <= startupGraceMs)
-    return markExpected(finding('waiting', refOf(pod), text), status.restartCount === 0);
+    return markExpected(createFinding('waiting', refOf(pod), text), status.restartCount === 0);
   const changes = await blame(evidence, {
     ...containerSuspect(context, programFields),
     creation: 'never',
     isInferred: true,
   });
-  const waitingFinding = finding('waiting', refOf(pod), text, changes);
-  return explainProgram(context, waitingFinding, { output: '', sinceMs: startedMs });
+  const waitingFinding = createFinding('waiting', refOf(pod), text, changes);
+  return explainProgramFailure(context, waitingFinding, { output: '', sinceMs: startedMs });
 }
 
 async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise<Finding> {
@@ -176,12 +176,12 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
   if (warning === undefined) {
     const isOnTime = isStarting || evidence.nowMs - startedMs <= firstPeriodMs + startupGraceMs;
     const waitingFinding = markExpected(
-      finding('waiting', ref, `is waiting for its container ${container.name}`),
+      createFinding('waiting', ref, `is waiting for its container ${container.name}`),
       isFirstStart && isOnTime,
     );
     // Init containers often wait for a Service.
     return evidence.nowMs - startedMs > startupGraceMs
-      ? explainProgram(context, waitingFinding, { output: '', sinceMs: startedMs })
+      ? explainProgramFailure(context, waitingFinding, { output: '', sinceMs: startedMs })
       : waitingFinding;
   }
   const text = `is not ready (container ${container.name}): ${warning.message}`;
@@ -210,9 +210,9 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
   const sockets = 'text' in listening ? listening.text : '';
   const symptom =
     sockets === ''
-      ? finding(state, ref, text, changes)
-      : prependSymptom(ref, text, finding(state, ref, sockets, changes));
-  return explainProgram(context, markExpected(symptom, isFirstStart && !isLate), {
+      ? createFinding(state, ref, text, changes)
+      : prependSymptom(ref, text, createFinding(state, ref, sockets, changes));
+  return explainProgramFailure(context, markExpected(symptom, isFirstStart && !isLate), {
     output: `${warning.message} ${sockets}`,
     sinceMs: startedMs,
   });
@@ -240,9 +240,9 @@ function toleratedMs({
 function configSuspects({ pod, container, status }: ContainerCase): Suspect[] {
   // Each restart can make the pod ready for a moment, so a crash loop may have started long before the Ready
   // condition's last transition.
-  const failingMs =
+  const failingSinceMs =
     timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) - status.restartCount * backOffMsMax;
-  const recentMs = Math.max(failingMs, timeOf(pod.metadata.creationTimestamp)) - configWindowMs;
+  const recentMs = Math.max(failingSinceMs, timeOf(pod.metadata.creationTimestamp)) - configWindowMs;
   // Also include every change since a running container started, because the container may still use the old
   // values.
   const sinceMs = Math.min(recentMs, timeOf(status.state?.running?.startedAt) || recentMs);

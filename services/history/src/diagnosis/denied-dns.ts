@@ -2,7 +2,7 @@ import type { Pod, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { Evidence, FailedConnection, Finding } from './contract.js';
-import { prependSymptom, finding, probablyBecause, refOf, timeOf } from './findings.js';
+import { prependSymptom, createFinding, probablyBecause, refOf, timeOf } from './findings.js';
 import { sameMomentMs, socketsOf, staleMs } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
 
@@ -31,15 +31,15 @@ export async function diagnoseDeniedDns(evidence: Evidence, pod: Pod): Promise<F
   );
   if (query === undefined || pod.metadata.deletionTimestamp || pod.status?.phase !== 'Running')
     return undefined;
-  const dns = (await evidence.list('Service', 'kube-system')).find(
+  const dnsService = (await evidence.list('Service', 'kube-system')).find(
     (candidate) => keyOf(candidate) === query.service,
   );
-  const denial = dns && (await diagnoseDenial(evidence, pod, dns));
+  const denial = dnsService && (await diagnoseDenial(evidence, pod, dnsService));
   const change = denial?.changes.at(-1);
   if (denial === undefined || change === undefined) return undefined;
-  const hasCutOff = timeOf(pod.metadata.creationTimestamp) + sameMomentMs < change.timeMs;
+  const podPredatesChange = timeOf(pod.metadata.creationTimestamp) + sameMomentMs < change.timeMs;
   // The policies of one manifest arrive one by one, so the first queries may be denied by accident.
-  if (!hasCutOff || query.timeMs < change.timeMs + sameMomentMs) return undefined;
+  if (!podPredatesChange || query.timeMs < change.timeMs + sameMomentMs) return undefined;
   return { ...prependSymptom(refOf(pod), 'cannot resolve names', denial), symptom: 'deniedDns' };
 }
 
@@ -52,10 +52,10 @@ export async function diagnoseNameLookup(
   pod: Pod,
   service: string,
 ): Promise<Finding | undefined> {
-  const dns = (await evidence.list('Service', 'kube-system')).find(
+  const dnsService = (await evidence.list('Service', 'kube-system')).find(
     (candidate) => keyOf(candidate) === systemServices.dns,
   );
-  const denial = dns && (await diagnoseDenial(evidence, pod, dns));
+  const denial = dnsService && (await diagnoseDenial(evidence, pod, dnsService));
   if (denial === undefined) return undefined;
   const isRecent = (timeMs = 0) => evidence.nowMs - timeMs < staleMs;
   const sendsQueries = (await evidence.failedConnections()).some(
@@ -85,7 +85,7 @@ export async function diagnoseLostClients(
     const change = cause?.changes.at(-1);
     if (cause === undefined || change === undefined) continue;
     if (Math.abs(change.timeMs - succeededMs) < sameMomentMs)
-      return probablyBecause(finding('doubtful', refOf(service), 'no longer receives connections'), cause);
+      return probablyBecause(createFinding('doubtful', refOf(service), 'no longer receives connections'), cause);
   }
   return undefined;
 }

@@ -4,7 +4,7 @@ import { systemServices } from '@kubelab/telemetry/connections';
 import { blame } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { readyCount } from './endpoints.js';
-import { conditionOf, finding, refOf, timeOf } from './findings.js';
+import { conditionOf, createFinding, refOf, timeOf } from './findings.js';
 import { sameMomentMs, socketsOf } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
 import { kubectlArgsOf, nameOf } from './words.js';
@@ -12,7 +12,7 @@ import { is, selects } from './workload-state.js';
 
 const dependenciesMax = 10;
 /** A deleted Service is suspected if a pod that names it becomes unready within this time. */
-const deletionMs = 300_000;
+const deletionWindowMs = 300_000;
 
 interface ClientContainer {
   readonly evidence: Evidence;
@@ -33,7 +33,7 @@ export async function diagnoseDependencies(
     ({ clientPod, timeMs }) => clientPod === keyOf(pod) && timeMs >= sinceMs,
   );
   const stalled = ((await socketsOf(evidence, pod))?.flows ?? []).filter((flow) => flow.stalled > 0);
-  const hosts = hostsOf(client.container, output);
+  const hosts = extractHostNames(client.container, output);
   const mentionedServices = (await evidence.list('Service'))
     .filter((candidate) => matchesHost(candidate, pod, hosts))
     .map(keyOf);
@@ -55,8 +55,8 @@ export async function diagnoseDependencies(
     );
     if (attempt === undefined) continue;
     return {
-      ...finding('broken', refOf(pod), `could not connect to Service ${key}: ${attempt.reason}`),
-      remedy: followUp(service),
+      ...createFinding('broken', refOf(pod), `could not connect to Service ${key}: ${attempt.reason}`),
+      remedy: followUpAdvice(service),
     };
   }
   return diagnoseDeletedService(client, hosts);
@@ -68,31 +68,31 @@ async function diagnoseDeletedService(
   hosts: ReadonlySet<string>,
 ): Promise<Finding | undefined> {
   const { namespace } = refOf(pod);
-  const existing = new Set((await evidence.list('Service', namespace)).map(keyOf));
-  const failingMs = timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime);
+  const existingKeys = new Set((await evidence.list('Service', namespace)).map(keyOf));
+  const failingSinceMs = timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime);
   const [deletion] = await blame(evidence, {
     kind: 'Service',
     namespace,
-    did: (before, after) =>
+    matchesEdit: (before, after) =>
       after === undefined &&
       is('Service', before) &&
-      !existing.has(keyOf(before)) &&
+      !existingKeys.has(keyOf(before)) &&
       !selects(before, pod) &&
       matchesHost(before, pod, hosts),
-    sinceMs: failingMs - deletionMs,
-    untilMs: failingMs + sameMomentMs,
+    sinceMs: failingSinceMs - deletionWindowMs,
+    untilMs: failingSinceMs + sameMomentMs,
   });
-  return deletion && finding('broken', refOf(pod), `uses ${nameOf(deletion)}, which was deleted`, [deletion]);
+  return deletion && createFinding('broken', refOf(pod), `uses ${nameOf(deletion)}, which was deleted`, [deletion]);
 }
 
 /** Returns the Services whose names appear in a pod's commands or environment variables. */
 export async function servicesNamedBy(evidence: Evidence, pod: Pod): Promise<Service[]> {
-  const hosts = new Set(pod.spec?.containers.flatMap((container) => [...hostsOf(container, '')]));
+  const hosts = new Set(pod.spec?.containers.flatMap((container) => [...extractHostNames(container, '')]));
   return (await evidence.list('Service')).filter((service) => matchesHost(service, pod, hosts));
 }
 
 /** Returns the words in the container's settings or output that may be host names. */
-function hostsOf(container: Container, output: string): Set<string> {
+function extractHostNames(container: Container, output: string): Set<string> {
   const { command = [], args = [], env = [], readinessProbe, livenessProbe, startupProbe } = container;
   const probes = [readinessProbe, livenessProbe, startupProbe].flatMap((probe) => probe?.exec?.command ?? []);
   const text = [output, ...command, ...args, ...probes, ...env.map(({ value }) => value)].join(' ');
@@ -129,11 +129,11 @@ async function diagnoseNoEndpoints(
     ...scaledDown.map((workload) => ({ ...refOf(workload), fields: /^spec.replicas/ })),
   );
   return {
-    ...finding('broken', refOf(pod), `uses Service ${keyOf(service)}, which has no ready endpoint`, changes),
-    remedy: changes.length === 0 ? followUp(service) : undefined,
+    ...createFinding('broken', refOf(pod), `uses Service ${keyOf(service)}, which has no ready endpoint`, changes),
+    remedy: changes.length === 0 ? followUpAdvice(service) : undefined,
   };
 }
 
-function followUp(service: Service): string {
+function followUpAdvice(service: Service): string {
   return `To diagnose that Service, run 'kubelab why ${kubectlArgsOf(refOf(service))}'.`;
 }

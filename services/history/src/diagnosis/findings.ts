@@ -12,7 +12,7 @@ export function refOf({ kind, metadata: { namespace = '', name } }: KubeObject):
   return { kind, namespace, name };
 }
 
-export function finding(
+export function createFinding(
   state: Finding['state'],
   subject: Ref,
   text: string,
@@ -35,7 +35,7 @@ export function prependSymptom(
 ): Finding {
   return {
     ...cause,
-    links: [...finding(cause.state, subject, text).links, ...cause.links],
+    links: [...createFinding(cause.state, subject, text).links, ...cause.links],
     changes: [...changes, ...cause.changes].sort((a, b) => a.timeMs - b.timeMs),
   };
 }

@@ -1,6 +1,6 @@
 import type { Pod } from '@kubelab/api';
 import type { Finding } from './contract.js';
-import { finding, markExpected, refOf } from './findings.js';
+import { createFinding, markExpected, refOf } from './findings.js';
 import { kubectlArgsOf } from './words.js';
 import { podCountsOf, type Workload } from './workload-state.js';
 
@@ -20,7 +20,7 @@ export function diagnoseStrategy(workload: Workload): Finding | undefined {
     ? 'with the strategy OnDelete, a pod is only updated when it is deleted'
     : `its partition excludes the pods with an ordinal below ${partition}`;
   return markExpected(
-    finding('off', ref, `has all pods ready, but ${updated} of ${wanted} updated: ${reason}`),
+    createFinding('off', ref, `has all pods ready, but ${updated} of ${wanted} updated: ${reason}`),
   );
 }
 

@@ -17,7 +17,7 @@ export { servicesNamedBy } from './dependencies.js';
 export { diagnose, diagnosedKinds, lastChange, type Target } from './diagnose.js';
 export { readyCount, serviceOf } from './endpoints.js';
 export { gatherEvidence, type RecordedEvidence } from './evidence.js';
-export { prependSymptom, finding, get, isProblem, probablyBecause, refOf, worst } from './findings.js';
+export { prependSymptom, createFinding, get, isProblem, probablyBecause, refOf, worst } from './findings.js';
 export { listeningOn } from './listening.js';
 export { diagnoseNotReady } from './node.js';
 export {

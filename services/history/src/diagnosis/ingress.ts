@@ -1,7 +1,7 @@
 import type { Ingress, IngressServiceBackend } from '@kubelab/api';
 import { blame } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { prependSymptom, finding, get, refOf } from './findings.js';
+import { prependSymptom, createFinding, get, refOf } from './findings.js';
 import { diagnoseMissing } from './missing.js';
 import { backendsOf, hasOtherController, hasPort, portOf } from './routes.js';
 import { diagnoseService } from './service.js';
@@ -26,7 +26,7 @@ export async function diagnoseIngress(evidence: Evidence, ingress: Ingress): Pro
     const cause = await diagnoseCertificate(evidence, ingress, { ...ref, kind: 'Secret', name });
     if (cause !== undefined) findings.push(prependSymptom(ref, 'cannot serve its TLS certificate', cause));
   }
-  return findings.length > 0 ? findings : [finding('works', ref, 'has ready endpoints for all its backends')];
+  return findings.length > 0 ? findings : [createFinding('works', ref, 'has ready endpoints for all its backends')];
 }
 
 async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Finding | undefined> {
@@ -35,7 +35,7 @@ async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Find
   const name =
     ingress.spec?.ingressClassName ?? ingress.metadata.annotations?.['kubernetes.io/ingress.class'];
   const classSuspect = { ...ref, fields: /ingressClassName/ };
-  if (!name) return finding('broken', ref, 'has no ingress class', await blame(evidence, classSuspect));
+  if (!name) return createFinding('broken', ref, 'has no ingress class', await blame(evidence, classSuspect));
   const classRef = { kind: 'IngressClass', namespace: '', name };
   const ingressClass = await get(evidence, 'IngressClass', classRef);
   if (ingressClass === undefined) return diagnoseMissing(evidence, classRef, ref);
@@ -45,7 +45,7 @@ async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Find
   const [change] = await blame(evidence, { ...classSuspect, creation: 'never', isInferred: true });
   if (change === undefined) return undefined;
   const text = `names the controller ${controller}, which has not published an address for the Ingress`;
-  return finding(evidence.nowMs - change.timeMs > addressTimeoutMs ? 'broken' : 'waiting', classRef, text, [change]);
+  return createFinding(evidence.nowMs - change.timeMs > addressTimeoutMs ? 'broken' : 'waiting', classRef, text, [change]);
 }
 
 async function diagnoseCertificate(
@@ -57,7 +57,7 @@ async function diagnoseCertificate(
   if (secretInfo === undefined) return undefined;
   if (secretInfo.type === undefined) return diagnoseMissing(evidence, secret, refOf(ingress));
   if (secretInfo.type === 'kubernetes.io/tls' || hasOtherController(ingress)) return undefined;
-  return finding('broken', secret, `has the type ${secretInfo.type} instead of kubernetes.io/tls`);
+  return createFinding('broken', secret, `has the type ${secretInfo.type} instead of kubernetes.io/tls`);
 }
 
 async function diagnoseBackend(
@@ -80,5 +80,5 @@ async function diagnoseBackend(
       only: ({ field, old }) => old === `${backendPort}` || field.includes(`[${backendPort}]`),
     },
   );
-  return [{ ...finding('broken', ref, `has no port ${backendPort}`, changes), symptom: 'noRoute' }];
+  return [{ ...createFinding('broken', ref, `has no port ${backendPort}`, changes), symptom: 'noRoute' }];
 }

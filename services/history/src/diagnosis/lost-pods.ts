@@ -1,6 +1,6 @@
 import { isKubeObject, type Service } from '@kubelab/api';
 import type { Evidence, Finding, ObjectChange } from './contract.js';
-import { prependSymptom, conditionOf, finding, get, refOf, timeOf } from './findings.js';
+import { prependSymptom, conditionOf, createFinding, get, refOf, timeOf } from './findings.js';
 import { diagnoseNotReady } from './node.js';
 import { diagnosePod } from './pod.js';
 import { controllerOf, is, selects } from './workload-state.js';
@@ -45,11 +45,11 @@ export async function diagnoseLostPod(
     const isFault = disruption.reason === 'DeletionByPodGC' || undefined;
     return failure
       ? prependSymptom(ref, text, failure)
-      : { ...finding(isBare ? 'broken' : 'waiting', ref, text), remedy, isFault };
+      : { ...createFinding(isBare ? 'broken' : 'waiting', ref, text), remedy, isFault };
   }
   if (isBare) return undefined;
   // Operators such as Patroni move a label like role=primary from pod to pod.
   const isRelabeled = isKubeObject(edit.after) && !selects(service, edit.after);
   const text = isRelabeled ? `was relabeled by ${edit.change.user}` : 'was deleted';
-  return finding('waiting', ref, `${text}, and no other pod has the Service's labels yet`);
+  return createFinding('waiting', ref, `${text}, and no other pod has the Service's labels yet`);
 }

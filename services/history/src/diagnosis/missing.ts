@@ -1,7 +1,7 @@
 import { isObject } from '@kubelab/api';
 import { becameTrue, blame, deletionOf, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { finding } from './findings.js';
+import { createFinding } from './findings.js';
 
 /** Returns a filter for `blame` that matches the edits that made `source` refer to one of these names. */
 export function referenceTo(source: Ref, ...names: readonly string[]): Suspect {
@@ -18,7 +18,7 @@ export function referenceTo(source: Ref, ...names: readonly string[]): Suspect {
  */
 export async function diagnoseMissing(evidence: Evidence, missingRef: Ref, source?: Ref): Promise<Finding> {
   const references = source === undefined ? [] : [referenceTo(source, missingRef.name)];
-  return finding(
+  return createFinding(
     'broken',
     missingRef,
     'does not exist',
@@ -50,10 +50,10 @@ export async function diagnoseConfigError(
     ...scope,
     name,
     only: (change) => change.old === undefined || change.new === undefined,
-    did: becameTrue((object) => !(isObject(object?.data) && key in object.data)),
+    matchesEdit: becameTrue((object) => !(isObject(object?.data) && key in object.data)),
   };
   const changes = await blame(evidence, removal, referenceTo(source, key, name ?? key));
   return name === undefined
-    ? finding('broken', source, `mounts the key ${key}, which its ${scope.kind} lacks`, changes)
-    : finding('broken', { ...scope, name }, `has no key ${key}`, changes);
+    ? createFinding('broken', source, `mounts the key ${key}, which its ${scope.kind} lacks`, changes)
+    : createFinding('broken', { ...scope, name }, `has no key ${key}`, changes);
 }

@@ -1,7 +1,7 @@
 import type { Node } from '@kubelab/api';
 import { blame } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { conditionOf, finding, refOf } from './findings.js';
+import { conditionOf, createFinding, refOf } from './findings.js';
 
 /** Returns the finding for a NotReady node, or undefined if the node is Ready. */
 export function diagnoseNotReady(node: Node): Finding | undefined {
@@ -9,7 +9,7 @@ export function diagnoseNotReady(node: Node): Finding | undefined {
   if (status === 'True') return undefined;
   const remedy =
     "'kubelab status' shows whether its kubelet is running, and 'kubelab incidents' shows what happened.";
-  return { ...finding('broken', refOf(node), `is NotReady: ${message}`), remedy, isFault: true };
+  return { ...createFinding('broken', refOf(node), `is NotReady: ${message}`), remedy, isFault: true };
 }
 
 /** The node's NoSchedule and NoExecute taints, except those that controllers derive from the node's state. */
@@ -29,16 +29,16 @@ export async function diagnoseNode(evidence: Evidence, node: Node): Promise<Find
     ({ type, status }) => /Pressure$|Unavailable$/.test(type) && status === 'True',
   );
   if (pressure !== undefined)
-    return finding('broken', ref, `has ${pressure.type}: ${pressure.message ?? ''}`);
+    return createFinding('broken', ref, `has ${pressure.type}: ${pressure.message ?? ''}`);
   if (node.spec?.unschedulable === true)
-    return finding(
+    return createFinding(
       'off',
       ref,
       'is cordoned, so no new pods are scheduled to it',
       await blame(evidence, { ...ref, fields: /^spec.unschedulable/ }),
     );
   const taints = customTaints(node).map(({ key, effect }) => `${key}:${effect}`);
-  return finding(
+  return createFinding(
     'works',
     ref,
     taints.length === 0 ? 'is Ready' : `is Ready, but only for pods that tolerate ${taints.join(', ')}`,

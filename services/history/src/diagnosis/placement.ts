@@ -1,7 +1,7 @@
 import { type KubeObject, type Pod, compileRequiredAffinity, tolerates } from '@kubelab/api';
 import { becameTrue, blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { prependSymptom, conditionOf, finding, markExpected, refOf } from './findings.js';
+import { prependSymptom, conditionOf, createFinding, markExpected, refOf } from './findings.js';
 import { customTaints, diagnoseNotReady } from './node.js';
 import { isNew } from './on-time.js';
 import { is } from './workload-state.js';
@@ -38,7 +38,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
         ? 'is blocked by its schedulingGates'
         : `is waiting for the scheduler "${pod.spec?.schedulerName}"`;
     const only: Suspect['only'] = (change) => change.new !== '"default-scheduler"';
-    const waitingFinding = finding(
+    const waitingFinding = createFinding(
       'waiting',
       ref,
       text,
@@ -48,7 +48,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
     return isDefault ? { ...markExpected(waitingFinding, isNew(pod, evidence.nowMs)), waitsFor: 'scheduler' } : waitingFinding;
   }
   const text = `cannot be scheduled: ${message.replace(/ (no new claims|preemption:).*/, '')}`;
-  if (pod.status?.nominatedNodeName) return finding('waiting', ref, text);
+  if (pod.status?.nominatedNodeName) return createFinding('waiting', ref, text);
   const matches = compileRequiredAffinity(pod) ?? (() => true);
   const isEligibleNode = (node: KubeObject | undefined) =>
     is('Node', node) &&
@@ -66,12 +66,12 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
     fieldPattern === ''
       ? []
       : await blame(evidence, { ...source, fields: new RegExp(fieldPattern), only: isNotScaleDown });
-  if (workloadChanges.length > 0) return finding('broken', ref, text, workloadChanges);
+  if (workloadChanges.length > 0) return createFinding('broken', ref, text, workloadChanges);
   const excludedNodes = nodes.filter((node) => !isEligibleNode(node)).slice(0, nodesMax);
-  const did = becameTrue((state) => !isEligibleNode(state));
+  const matchesEdit = becameTrue((state) => !isEligibleNode(state));
   const changes = await blame(
     evidence,
-    ...excludedNodes.map((node) => ({ ...refOf(node), did, isInferred: nodes.some(isEligibleNode) })),
+    ...excludedNodes.map((node) => ({ ...refOf(node), matchesEdit, isInferred: nodes.some(isEligibleNode) })),
   );
-  return finding('broken', ref, text, changes);
+  return createFinding('broken', ref, text, changes);
 }

@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import { diagnoseClaims } from './claim.js';
 import { diagnoseContainer } from './container.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { prependSymptom, conditionOf, finding, get, markExpected, refOf, warningOf, worst } from './findings.js';
+import { prependSymptom, conditionOf, createFinding, get, markExpected, refOf, warningOf, worst } from './findings.js';
 import { diagnoseConfigError, diagnoseMissing } from './missing.js';
 import { diagnoseNotReady } from './node.js';
 import { isNew, isTerminatingOnTime } from './on-time.js';
@@ -18,21 +18,21 @@ export async function diagnosePods(evidence: Evidence, pods: readonly Pod[]): Pr
   const unready = pods
     .filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
     .sort((a, b) => Number(rank(a) < rank(b)) - Number(rank(a) > rank(b)));
-  const examine = async (pod: Pod) => {
+  const examinePod = async (pod: Pod) => {
     const podFinding = await diagnosePod(evidence, pod);
     return podFinding.state === 'waiting' && isTerminatingOnTime(pod, evidence.nowMs)
       ? markExpected(podFinding)
       : podFinding;
   };
-  return worst(await Promise.all(unready.slice(0, podsMax).map(examine)));
+  return worst(await Promise.all(unready.slice(0, podsMax).map(examinePod)));
 }
 
 /** Explains why a pod is not ready, by checking its node, PVCs, scheduling and containers. */
 export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding> {
   const ref = refOf(pod);
   const { metadata, spec, status = {} } = pod;
-  if (status.phase === 'Succeeded') return finding('works', ref, 'has completed');
-  if (isReady(pod)) return finding('works', ref, 'is ready');
+  if (status.phase === 'Succeeded') return createFinding('works', ref, 'has completed');
+  if (isReady(pod)) return createFinding('works', ref, 'is ready');
   const source = refOf(await sourceOf(evidence, pod));
   if (spec?.nodeName) {
     const nodeRef = { kind: 'Node', namespace: '', name: spec.nodeName };
@@ -43,7 +43,7 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
       return prependSymptom(ref, `is on ${spec.nodeName}`, isMisnamed ? nodeFinding : { ...nodeFinding, isFault: true });
   }
   if (metadata.deletionTimestamp)
-    return finding(
+    return createFinding(
       'waiting',
       ref,
       `is being deleted${metadata.finalizers?.length ? `, and is waiting for the finalizers ${metadata.finalizers.join(', ')}` : ''}`,
@@ -53,7 +53,7 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
     const remedy = controllerOf(pod)
       ? undefined
       : 'No controller replaces this pod. Fix the cause, then delete the pod and create it again.';
-    return { ...finding('broken', ref, `${text}: ${status.message ?? ''}`), remedy };
+    return { ...createFinding('broken', ref, `${text}: ${status.message ?? ''}`), remedy };
   }
   const pvcFinding = status.phase === 'Pending' ? await diagnoseClaims(evidence, pod, source) : undefined;
   const needsClaim =
@@ -78,7 +78,7 @@ async function diagnoseOnNode(evidence: Evidence, pod: Pod, source: Ref): Promis
   }
   const containerFinding = worst(findings);
   if (containerFinding !== undefined) return containerFinding;
-  const starting = (text: string) => markExpected(finding('waiting', ref, text), isNew(pod, evidence.nowMs));
+  const starting = (text: string) => markExpected(createFinding('waiting', ref, text), isNew(pod, evidence.nowMs));
   if (pod.status?.phase === 'Running')
     return starting(`is not ready: ${conditionOf(pod, 'Ready')?.message ?? ''}`);
   const { message } = (await warningOf(evidence, pod, /^Failed(Mount|AttachVolume|CreatePodSandBox)$/)) ?? {};
@@ -86,5 +86,5 @@ async function diagnoseOnNode(evidence: Evidence, pod: Pod, source: Ref): Promis
   const settings = await diagnoseConfigError(evidence, message, source);
   return settings
     ? prependSymptom(ref, 'cannot mount a volume', settings)
-    : finding('waiting', ref, `cannot start: ${message}`);
+    : createFinding('waiting', ref, `cannot start: ${message}`);
 }

@@ -12,7 +12,7 @@ import { systemServices } from '@kubelab/telemetry/connections';
 import { becameTrue, blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, Traffic } from './contract.js';
 import { serviceOf } from './endpoints.js';
-import { finding, refOf, timeOf } from './findings.js';
+import { createFinding, refOf, timeOf } from './findings.js';
 import { acceptsConnections, keepsFailing, sameMomentMs, staleMs } from './observed-traffic.js';
 import { targetPortOf } from './ports.js';
 import { is } from './workload-state.js';
@@ -73,7 +73,7 @@ export async function diagnosePolicies(
     const changes = await blame(evidence, policySuspect(pod, 'Ingress'));
     // The Service may still be in use, because NetworkPolicies always allow traffic from a pod's node.
     const isServing = acceptsConnections(traffic, { nowMs, sinceMs: changes.at(-1)?.timeMs ?? 0 });
-    if (wasDenied || !isServing) return finding('broken', refOf(service), text, changes);
+    if (wasDenied || !isServing) return createFinding('broken', refOf(service), text, changes);
   }
   return wasDenied
     ? diagnoseDeniedClients(evidence, { service, pod, ports, index, policies }, traffic)
@@ -96,25 +96,25 @@ async function diagnoseDeniedClients(
   const { service, pod, ports, index } = server;
   const ref = refOf(service);
   const { succeededMs } = traffic;
-  const deniedMs = traffic.failures?.fromMs ?? 0;
+  const deniedSinceMs = traffic.failures?.fromMs ?? 0;
   const policyNamesOf = (target: Pod, direction: 'ingress' | 'egress') =>
     index.selecting(target, direction).map(({ key }) => key);
   const clients = (await evidence.failedConnections())
     .filter(
       (connection) =>
-        connection.service === keyOf(service) && connection.backend?.result === 'denied' && connection.timeMs >= deniedMs,
+        connection.service === keyOf(service) && connection.backend?.result === 'denied' && connection.timeMs >= deniedSinceMs,
     )
     .flatMap((connection) => index.pods.find((candidate) => keyOf(candidate) === connection.clientPod) ?? []);
   // If kube-proxy could not identify the clients, treat every pod as a possible client.
-  const deniedBy = (direction: 'ingress' | 'egress') =>
+  const findDeniedClients = (direction: 'ingress' | 'egress') =>
     (clients.length > 0 ? clients : index.pods).filter((clientPod) =>
       ports.some((port) => !allowed(index, { from: { pod: clientPod }, to: { pod }, ...port })[direction].allowed),
     );
-  const egressBlockedPods = deniedBy('egress').slice(0, blockedPodsMax);
-  const ingressPolicies = clients.length === 0 || deniedBy('ingress').length > 0 ? policyNamesOf(pod, 'ingress') : [];
+  const egressBlockedPods = findDeniedClients('egress').slice(0, blockedPodsMax);
+  const ingressPolicies = clients.length === 0 || findDeniedClients('ingress').length > 0 ? policyNamesOf(pod, 'ingress') : [];
   const denyingPolicies = new Set([...ingressPolicies, ...egressBlockedPods.flatMap((clientPod) => policyNamesOf(clientPod, 'egress'))]);
   if (denyingPolicies.size === 0) return undefined;
-  const sinceMs = succeededMs && Math.min(succeededMs, deniedMs) - denialWindowMs;
+  const sinceMs = succeededMs && Math.min(succeededMs, deniedSinceMs) - denialWindowMs;
   const suspects = [
     ...(ingressPolicies.length > 0 ? [policySuspect(pod, 'Ingress')] : []),
     ...egressBlockedPods.map((clientPod) => policySuspect(clientPod, 'Egress')),
@@ -128,12 +128,12 @@ async function diagnoseDeniedClients(
   // pods that already existed.
   const changedAtMs = changes.at(-1)?.timeMs ?? 0;
   const isOlder = ({ metadata }: Pod) => timeOf(metadata.creationTimestamp) + sameMomentMs < changedAtMs;
-  const hasCutOff = clients.length === 0 ? isOlder(pod) : clients.some(isOlder);
-  if (!hasCutOff && acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs: 0 })) return undefined;
+  const blocksExistingClients = clients.length === 0 ? isOlder(pod) : clients.some(isOlder);
+  if (!blocksExistingClients && acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs: 0 })) return undefined;
   const [client] = clients.map(keyOf);
   const text = `has clients${client ? `, such as ${client},` : ''} that no rule of NetworkPolicy ${[...denyingPolicies].join(', ')} allows`;
   return {
-    ...finding('broken', ref, text, changes.slice(-1)),
+    ...createFinding('broken', ref, text, changes.slice(-1)),
     symptom: 'deniedClients',
     remedy: `'kubelab why ${client ?? 'POD'} --to service/${ref.name} --to-namespace ${ref.namespace}' shows the rules for one client.`,
   };
@@ -147,10 +147,10 @@ async function namespaceLabelSuspects(
 ): Promise<Suspect[]> {
   const currentNamespaces = await evidence.list('Namespace');
   const distinctClients = [...new Set(clients)].slice(0, blockedPodsMax);
-  const deniesClient = (edited: KubeObject | undefined): boolean => {
-    if (!is('Namespace', edited)) return true;
+  const deniesClient = (editedNamespace: KubeObject | undefined): boolean => {
+    if (!is('Namespace', editedNamespace)) return true;
     const namespaces = currentNamespaces.map((candidate) =>
-      candidate.metadata.name === edited.metadata.name ? edited : candidate,
+      candidate.metadata.name === editedNamespace.metadata.name ? editedNamespace : candidate,
     );
     const index = new PolicyIndex({ policies, namespaces, pods: [pod, ...distinctClients] });
     return distinctClients.some((clientPod) =>
@@ -163,7 +163,7 @@ async function namespaceLabelSuspects(
     namespace: '',
     name,
     fields: /^metadata\.labels/,
-    did: becameTrue(deniesClient),
+    matchesEdit: becameTrue(deniesClient),
   }));
 }
 
@@ -207,7 +207,7 @@ export async function diagnoseDenial(
       : policySuspect(pod, 'Egress');
   const text = `is denied ${isDns ? 'DNS queries' : 'connections'} to Service ${key}: ${verdictText(verdict)}`;
   return {
-    ...finding('broken', refOf(pod), text, await blame(evidence, suspect)),
+    ...createFinding('broken', refOf(pod), text, await blame(evidence, suspect)),
     remedy: isDns ? 'An egress policy must also allow port 53 (UDP and TCP) to kube-dns.' : undefined,
   };
 }
@@ -228,6 +228,6 @@ function policySuspect({ metadata }: Pod, type: 'Ingress' | 'Egress'): Suspect {
     namespace: metadata.namespace ?? '',
     fields: /^spec/,
     creation: 'counts',
-    did: (before, after) => rulesOf(after) !== undefined || Boolean(rulesOf(before)?.length),
+    matchesEdit: (before, after) => rulesOf(after) !== undefined || Boolean(rulesOf(before)?.length),
   };
 }

@@ -5,7 +5,7 @@ import type { KubeObject, Pod, Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { blame, markCircumstantial, type Suspect } from './blame.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
-import { prependSymptom, conditionOf, finding, refOf, timeOf } from './findings.js';
+import { prependSymptom, conditionOf, createFinding, refOf, timeOf } from './findings.js';
 import { listeningOn } from './listening.js';
 import {
   acceptsConnections,
@@ -81,11 +81,11 @@ function isDeclared(port: ServicePort, pod: Pod): boolean {
  * connections do not rule out this edit, because proxies keep the old port while the control plane fails
  * over.
  */
-function delayedEdit(service: Service, pod: Pod, sinceMs: number): Suspect {
+function delayedEditSuspect(service: Service, pod: Pod, sinceMs: number): Suspect {
   return {
     ...refOf(service),
     fields: /targetPort$/,
-    did: (before) =>
+    matchesEdit: (before) =>
       is('Service', before) && (before.spec?.ports ?? []).every((port) => isDeclared(port, pod)),
     sinceMs,
     isInferred: true,
@@ -109,7 +109,7 @@ export async function diagnoseTargetPort(
   const portCase = { ...serviceCase, traffic, port, pod, refusedMs: isRefused ? failures.fromMs : undefined };
   const mismatch = `${targetText(port)}, but ${declarationText(portCase)}`;
   if (pods.every((candidate) => targetPortOf(port, candidate) === undefined))
-    return finding(
+    return createFinding(
       'broken',
       refOf(service),
       mismatch,
@@ -132,7 +132,7 @@ export async function diagnoseTargetPort(
   const changes = await blamePort(portCase, true);
   const [change] = changes;
   const hasWorked = succeededMs > (change?.type === 'updated' ? change.timeMs + sameMomentMs : 0);
-  return hasWorked ? undefined : finding('doubtful', refOf(service), mismatch, changes);
+  return hasWorked ? undefined : createFinding('doubtful', refOf(service), mismatch, changes);
 }
 
 function targetText({ port, targetPort = port, protocol = 'TCP' }: ServicePort): string {
@@ -204,7 +204,7 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
     return undefined;
   const isServiceEdit = changes[0]?.kind === 'Service' && changes[0].type === 'updated';
   const isCertain = (!isNew || isServiceEdit) && (state !== 'none' || keepsFailing(traffic));
-  const cause = finding(isCertain ? 'broken' : 'doubtful', refOf(pod), text, changes);
+  const cause = createFinding(isCertain ? 'broken' : 'doubtful', refOf(pod), text, changes);
   return {
     ...prependSymptom(refOf(service), targetText(port), cause),
     isPartial: isPartial || undefined,
@@ -237,11 +237,11 @@ async function blameConfigEdit(
 async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Promise<Finding> {
   const { evidence, service, pods, port, traffic, refusedMs = 0 } = portCase;
   const ref = refOf(service);
-  const failedMs = traffic.failures?.toMs ?? 0;
+  const lastFailedAtMs = traffic.failures?.toMs ?? 0;
   const changes = await blamePort(portCase, isUndeclared);
   const isStarting =
-    changes[0]?.kind !== 'Service' && pods.some((pod) => failedMs - readySinceMs(pod) < listenMs);
-  const isStale = evidence.nowMs - failedMs > staleMs && changes.length === 0;
+    changes[0]?.kind !== 'Service' && pods.some((pod) => lastFailedAtMs - readySinceMs(pod) < listenMs);
+  const isStale = evidence.nowMs - lastFailedAtMs > staleMs && changes.length === 0;
   const state = isStarting || isStale || !keepsFailing(traffic) ? 'doubtful' : 'broken';
   const { backend } =
     (await evidence.failedConnections()).find(
@@ -255,13 +255,13 @@ async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Prom
   const action = backend?.result === 'refused' ? 'refuses connections' : 'does not respond';
   const diagnosis =
     pod === undefined || isUndeclared
-      ? finding(
+      ? createFinding(
           state,
           ref,
           isUndeclared ? target : `${target}, where no pod accepted the connections`,
           changes,
         )
-      : finding(state, refOf(pod), `${action} on port ${targetPortOf(port, pod)}`, changes);
+      : createFinding(state, refOf(pod), `${action} on port ${targetPortOf(port, pod)}`, changes);
   return {
     ...diagnosis,
     symptom: isUndeclared && changes.length > 0 ? undefined : 'unexplained',
@@ -303,7 +303,7 @@ async function blamePort(portCase: PortCase, isUndeclared: boolean): Promise<Obj
   const workloadSuspect = { ...(await workloadEdit(portCase)), sinceMs: workedMs - rolloutMs };
   const suspects: Suspect[] = [];
   if (isUndeclared) {
-    if (refusedMs !== undefined) suspects.push(delayedEdit(service, pod, workedMs - rolloutMs));
+    if (refusedMs !== undefined) suspects.push(delayedEditSuspect(service, pod, workedMs - rolloutMs));
     suspects.push(serviceSuspect, { ...workloadSuspect, fields: /\.ports\[/, isInferred: false });
   } else {
     suspects.push({ ...serviceSuspect, isInferred: true, ...(succeededMs > 0 && { creation: 'never' }) });
@@ -338,9 +338,9 @@ export async function diagnoseClosedPort(
     ...ref,
     fields: /\.(port|nodePort|protocol|type)$/,
     sinceMs: succeededMs - sameMomentMs / 3,
-    did: (before) => exposedPortsOf(before).some((port) => !exposedPortsOf(service).includes(port)),
+    matchesEdit: (before) => exposedPortsOf(before).some((port) => !exposedPortsOf(service).includes(port)),
     isInferred: true,
   });
   if (change === undefined || change.timeMs > succeededMs + sameMomentMs) return undefined;
-  return finding('broken', ref, 'no longer has a port that clients were using', [change]);
+  return createFinding('broken', ref, 'no longer has a port that clients were using', [change]);
 }

@@ -2,7 +2,7 @@ import type { Container, ContainerStatus, Pod } from '@kubelab/api';
 import { blame, markCircumstantial, mentions } from './blame.js';
 import type { Evidence, FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 import { diagnoseDependencies } from './dependencies.js';
-import { finding, probablyBecause, refOf, timeOf } from './findings.js';
+import { createFinding, probablyBecause, refOf, timeOf } from './findings.js';
 import { kubectlArgsOf, nameOf } from './words.js';
 import { sourceOf } from './workload-state.js';
 
@@ -27,7 +27,7 @@ const decisiveFields = /\]\.(image$|command|args|\w+Probe|resources|securityCont
  * lists the changes that are suspected because of their timing, and `output` is what the program or probe
  * printed.
  */
-export async function explainProgram(
+export async function explainProgramFailure(
   context: ContainerCase,
   symptom: Finding,
   run: { readonly output: string; readonly sinceMs: number },
@@ -56,9 +56,9 @@ async function diagnoseServiceLink(
     if (!output.includes(value)) continue;
     const ref = refOf(service);
     const variable = `${ref.name.toUpperCase().replaceAll('-', '_')}_PORT`;
-    const creation = await blame(evidence, { ...ref, did: (before) => before === undefined });
+    const creation = await blame(evidence, { ...ref, matchesEdit: (before) => before === undefined });
     return {
-      ...finding('broken', ref, `sets the environment variable ${variable}=${value} in new pods`, creation),
+      ...createFinding('broken', ref, `sets the environment variable ${variable}=${value} in new pods`, creation),
       fix: `Set ${variable} explicitly, or set enableServiceLinks to false: 'kubectl edit ${kubectlArgsOf(source)}'.`,
     };
   }
@@ -84,7 +84,7 @@ async function diagnoseStaleConfig(
       ? `run 'kubectl rollout restart ${kubectlArgsOf(owner)}'`
       : `recreate ${nameOf(refOf(candidatePod))}`;
     return {
-      ...finding('broken', refOf(candidatePod), text, [{ ...change, isCircumstantial: undefined }]),
+      ...createFinding('broken', refOf(candidatePod), text, [{ ...change, isCircumstantial: undefined }]),
       fix: `If the new value is correct, ${action} to load it.`,
     };
   }

@@ -15,7 +15,7 @@ const ruleSuspect = (kind: string, namespace: string, name: string | undefined, 
   name,
   fields,
   creation: 'counts',
-  did: (_before, after) => after !== undefined,
+  matchesEdit: (_before, after) => after !== undefined,
 });
 const sizeSuspect = (source: Ref): Suspect => ({
   ...source,
@@ -36,7 +36,7 @@ function findWebhook(
   return hooks.find((hook) => hook.name === name);
 }
 
-function webhookSuspects(hook: string): Suspect[] {
+function webhookSuspects(webhookName: string): Suspect[] {
   return ['Validating', 'Mutating'].map((type) => ({
     ...ruleSuspect(
       `${type}WebhookConfiguration`,
@@ -45,8 +45,8 @@ function webhookSuspects(hook: string): Suspect[] {
       /\]\.(clientConfig|failurePolicy|rules|\w+Selector)/,
     ),
     only: ({ field, old }) =>
-      field.includes(`[${hook}]`) && (old !== undefined || /url$|service$|Policy$/.test(field)),
-    did: (_before, after) => findWebhook(after, hook) !== undefined,
+      field.includes(`[${webhookName}]`) && (old !== undefined || /url$|service$|Policy$/.test(field)),
+    matchesEdit: (_before, after) => findWebhook(after, webhookName) !== undefined,
   }));
 }
 
@@ -95,8 +95,8 @@ export async function blameAdmissionError(
   message: string,
   source: Ref,
 ): Promise<ObjectChange[] | undefined> {
-  const [, hook] = /failed calling webhook "([^"]+)"/.exec(message) ?? [];
-  if (hook !== undefined) return blameUnreachableWebhook(evidence, hook);
+  const [, webhookName] = /failed calling webhook "([^"]+)"/.exec(message) ?? [];
+  if (webhookName !== undefined) return blameUnreachableWebhook(evidence, webhookName);
   for (const [pattern, suspects] of admissionErrors) {
     const match = pattern.exec(message);
     if (match !== null) return blame(evidence, ...suspects(source, match[1] ?? ''));
@@ -108,10 +108,10 @@ export async function blameAdmissionError(
  * Returns the last change of an unreachable webhook's configuration, followed by the latest subsequent change
  * of its Service or Deployment, if any.
  */
-async function blameUnreachableWebhook(evidence: Evidence, hook: string): Promise<ObjectChange[]> {
-  const configChange = (await blame(evidence, ...webhookSuspects(hook))).at(-1);
+async function blameUnreachableWebhook(evidence: Evidence, webhookName: string): Promise<ObjectChange[]> {
+  const configChange = (await blame(evidence, ...webhookSuspects(webhookName))).at(-1);
   if (configChange === undefined) return [];
-  const server = findWebhook((await evidence.edits(configChange)).at(-1)?.after, hook)?.clientConfig.service;
+  const server = findWebhook((await evidence.edits(configChange)).at(-1)?.after, webhookName)?.clientConfig.service;
   if (server === undefined) return [configChange];
   const service = await get(evidence, 'Service', server);
   const later = {
@@ -124,7 +124,7 @@ async function blameUnreachableWebhook(evidence: Evidence, hook: string): Promis
   const changes = await blame(
     evidence,
     { ...later, kind: 'Service', name: server.name },
-    { ...later, kind: 'Deployment', did: (before) => selects(service, before) },
+    { ...later, kind: 'Deployment', matchesEdit: (before) => selects(service, before) },
   );
   return [configChange, ...changes.slice(-1)];
 }

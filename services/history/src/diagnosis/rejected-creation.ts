@@ -1,7 +1,7 @@
 import type { KubeObject, Pod } from '@kubelab/api';
 import { isFinished } from '@kubelab/network-policy';
 import type { Evidence, Finding } from './contract.js';
-import { conditionOf, finding, refOf, timeOf, warningOf } from './findings.js';
+import { conditionOf, createFinding, refOf, timeOf, warningOf } from './findings.js';
 import { stillExceedsQuota } from './quota.js';
 import { blameAdmissionError } from './refusal.js';
 import { controllerOf, podCountsOf, is, sourceOf, type Workload } from './workload-state.js';
@@ -69,7 +69,7 @@ async function rejectionFinding(
   { objectLabel, message }: { readonly objectLabel: string; readonly message: string },
 ): Promise<Finding> {
   const changes = await blameAdmissionError(evidence, message, refOf(await sourceOf(evidence, owner)));
-  const diagnosis = finding(
+  const diagnosis = createFinding(
     changes ? 'broken' : 'waiting',
     refOf(owner),
     `cannot create ${objectLabel}: ${message}`,

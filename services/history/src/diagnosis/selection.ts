@@ -2,7 +2,7 @@ import { type KubeObject, labelSelectorText, type Service } from '@kubelab/api';
 import { isFinished } from '@kubelab/network-policy';
 import { becameTrue, blame, type Suspect } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { finding, markExpected, refOf, worst } from './findings.js';
+import { createFinding, markExpected, refOf, worst } from './findings.js';
 import { diagnoseLostPod } from './lost-pods.js';
 import { diagnosePods } from './pod.js';
 import { diagnoseWorkload } from './workload.js';
@@ -30,7 +30,7 @@ export async function diagnoseSelection(evidence: Evidence, service: Service): P
     return [
       {
         ...markExpected(
-          finding(
+          createFinding(
             'waiting',
             ref,
             'is waiting for the controller-manager to add its pods to an EndpointSlice',
@@ -52,11 +52,11 @@ async function diagnoseSelector(
   const selector = service.spec?.selector ?? {};
   let previousTarget: KubeObject | undefined;
   // Matches every edit. As a side effect, it records the object that an earlier selector matched.
-  const did: Suspect['did'] = (before) => {
+  const matchesEdit: Suspect['matchesEdit'] = (before) => {
     previousTarget ??= candidates.find((candidate) => selects(before, candidate));
     return true;
   };
-  const [selectorChange] = await blame(evidence, { ...ref, fields: /^spec.selector/, did });
+  const [selectorChange] = await blame(evidence, { ...ref, fields: /^spec.selector/, matchesEdit });
   const becameUnselected = becameTrue(
     (object) => !selects(service, object) || Boolean(object?.metadata.deletionTimestamp),
   );
@@ -67,7 +67,7 @@ async function diagnoseSelector(
       fields: /metadata\.(labels|deletion)/,
       sinceMs: selectorChange?.timeMs,
       ruledOutAfterMs: Number.POSITIVE_INFINITY,
-      did: (before, after) =>
+      matchesEdit: (before, after) =>
         becameUnselected(before, after) &&
         !(before && /^(Pod|ReplicaSet)$/.test(kind) && controllerOf(before)),
     }),
@@ -77,7 +77,7 @@ async function diagnoseSelector(
   if (lost !== undefined) return [lost];
   const text = `selects ${labelSelectorText({ matchLabels: selector })}, which matches no pod`;
   if (removal?.fields.every(({ field }) => field.endsWith('deletionTimestamp')))
-    return [finding('off', ref, text, [removal])];
+    return [createFinding('off', ref, text, [removal])];
   const services = await evidence.list('Service', ref.namespace);
   const pairs = Object.entries(selector);
   const similar =
@@ -101,7 +101,7 @@ async function diagnoseSelector(
       ? [await diagnoseWorkload(evidence, previousTarget)]
       : [];
   return [
-    finding(
+    createFinding(
       removal || previousTarget ? 'broken' : 'doubtful',
       ref,
       `${text}${hint ?? ''}`,

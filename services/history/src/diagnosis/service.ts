@@ -1,11 +1,11 @@
 import type { Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { isFinished } from '@kubelab/network-policy';
-import { diagnoseAlias } from './alias.js';
+import { diagnoseExternalName } from './alias.js';
 import { blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
 import { readyCount, serviceOf } from './endpoints.js';
-import { prependSymptom, finding, refOf } from './findings.js';
+import { prependSymptom, createFinding, refOf } from './findings.js';
 import {
   acceptsConnections,
   keepsFailing,
@@ -35,7 +35,7 @@ export async function diagnoseService(
     : fullService;
   const ref = refOf(service);
   const { type, selector = {}, ports = [] } = service.spec ?? {};
-  if (type === 'ExternalName') return [await diagnoseAlias(evidence, service)];
+  if (type === 'ExternalName') return [await diagnoseExternalName(evidence, service)];
   const readyEndpointCount = readyCount(keyOf(service), await evidence.list('EndpointSlice', ref.namespace));
   const withoutPod = (cause: Finding): Finding => ({
     ...prependSymptom(ref, 'has no ready pod', cause),
@@ -44,7 +44,7 @@ export async function diagnoseService(
   if (readyEndpointCount === 0 && Object.keys(selector).length === 0) {
     const changes = await blame(evidence, { ...ref, fields: /^spec.selector/ });
     const text = 'has no selector, and its EndpointSlices list no ready endpoint';
-    return [withoutPod(finding(changes.length > 0 ? 'broken' : 'off', ref, text, changes))];
+    return [withoutPod(createFinding(changes.length > 0 ? 'broken' : 'off', ref, text, changes))];
   }
   const pods = (await evidence.list('Pod', ref.namespace)).filter(
     (pod) => selects(service, pod) && !isFinished(pod),
@@ -78,7 +78,7 @@ export async function diagnoseService(
   const { count = 0, denied = 0, toMs = 0 } = traffic.failures ?? {};
   if (serviceCase.pods.length === 0 && keepsFailing(traffic) && count > denied) {
     const isStale = evidence.nowMs - toMs > staleMs;
-    const cause = finding(
+    const cause = createFinding(
       isStale ? 'doubtful' : 'broken',
       ref,
       'has ready endpoints that did not accept connections',
@@ -87,14 +87,14 @@ export async function diagnoseService(
     if (!isStale || (traffic.succeededMs ?? 0) < toMs)
       return [await withConnectionSymptom(serviceCase, { ...cause, symptom: 'unexplained' })];
   }
-  return [finding('works', ref, `has ${pluralize(readyEndpointCount, 'ready endpoint')}`)];
+  return [createFinding('works', ref, `has ${pluralize(readyEndpointCount, 'ready endpoint')}`)];
 }
 
 /** Returns the edit of a manually maintained endpoint port with which the failures began. */
 async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): Promise<ObjectChange[]> {
   const { namespace, name } = refOf(service);
   const fromMs = traffic.failures?.fromMs ?? 0;
-  const edit: Omit<Suspect, 'kind'> = {
+  const portEditFilter: Omit<Suspect, 'kind'> = {
     namespace,
     fields: /ports\[[^\]]*\]\.port$/,
     only: (change) => change.old !== undefined && change.new !== undefined,
@@ -104,11 +104,11 @@ async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): P
     isInferred: true,
   };
   // Skip controller-managed EndpointSlices, because they only mirror an edit of another object.
-  const did: Suspect['did'] = (_before, after) =>
+  const matchesEdit: Suspect['matchesEdit'] = (_before, after) =>
     is('EndpointSlice', after) && serviceOf(after) === keyOf(service) && controllerOf(after) === undefined;
   const isManual = Object.keys(service.spec?.selector ?? {}).length === 0;
   return isManual
-    ? blame(evidence, { ...edit, kind: 'EndpointSlice', did }, { ...edit, kind: 'Endpoints', name })
+    ? blame(evidence, { ...portEditFilter, kind: 'EndpointSlice', matchesEdit }, { ...portEditFilter, kind: 'Endpoints', name })
     : [];
 }
 
@@ -174,7 +174,7 @@ async function diagnoseTrafficPolicy({
   if (!hadNoEndpoint) return undefined;
   const ref = refOf(service);
   const text = `has ${field} set to Local, and clients connect through a node that runs none of its pods`;
-  return finding(
+  return createFinding(
     'broken',
     ref,
     text,

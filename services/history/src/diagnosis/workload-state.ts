@@ -75,8 +75,8 @@ export function isObserved({ kind, metadata, status }: Workload): boolean {
 /** Whether all desired pods are up to date and ready, and no old pods remain. */
 export function isComplete(workload: Workload): boolean {
   const { wanted, ready, updated } = podCountsOf(workload);
-  const hasOld = (workload.status?.replicas ?? 0) > updated;
-  return isObserved(workload) && ready >= wanted && updated >= wanted && !hasOld;
+  const hasOldPods = (workload.status?.replicas ?? 0) > updated;
+  return isObserved(workload) && ready >= wanted && updated >= wanted && !hasOldPods;
 }
 
 export function isRollingOut(workload: Workload): boolean {

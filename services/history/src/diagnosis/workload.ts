@@ -1,7 +1,7 @@
 import type { CronJob, KubeObject, Pod } from '@kubelab/api';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { prependSymptom, conditionOf, finding, markExpected, refOf, timeOf, warningOf } from './findings.js';
+import { prependSymptom, conditionOf, createFinding, markExpected, refOf, timeOf, warningOf } from './findings.js';
 import { diagnoseStrategy, withStuckPodAdvice } from './held-rollout.js';
 import { isNew } from './on-time.js';
 import { diagnosePods } from './pod.js';
@@ -17,7 +17,7 @@ import {
 } from './workload-state.js';
 
 /** Evictions within this time explain why a workload lacks pods. */
-const evictionMs = 300_000;
+const evictionWindowMs = 300_000;
 
 const ownedBy = (owners: readonly KubeObject[]) => (object: KubeObject) =>
   owners.some(({ metadata }) => metadata.uid === controllerOf(object)?.uid);
@@ -28,15 +28,15 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   const { wanted, ready } = podCountsOf(workload);
   const isJob = ref.kind === 'Job';
   const offFinding = async (text: string, fields: RegExp) =>
-    markExpected(finding('off', ref, text, await blame(evidence, { ...ref, fields })));
+    markExpected(createFinding('off', ref, text, await blame(evidence, { ...ref, fields })));
   if (workload.metadata.deletionTimestamp)
-    return finding('off', ref, 'is being deleted', await blame(evidence, deletionOf(ref)));
-  if (conditionOf(workload, 'Complete')?.status === 'True') return finding('works', ref, 'has completed');
+    return createFinding('off', ref, 'is being deleted', await blame(evidence, deletionOf(ref)));
+  if (conditionOf(workload, 'Complete')?.status === 'True') return createFinding('works', ref, 'has completed');
   if (workload.spec?.suspend === true) return offFinding('is suspended', /^spec.suspend/);
   if (workload.spec?.replicas === 0)
     return (await diagnoseAutoscaled(evidence, workload)) ?? offFinding('is scaled to 0', /^spec.replicas/);
   const controllerWaitFinding = (text: string, isOnTime = true): Finding => ({
-    ...markExpected(finding('waiting', ref, text), isOnTime),
+    ...markExpected(createFinding('waiting', ref, text), isOnTime),
     waitsFor: 'controller-manager',
   });
   const replicaSetFinding = await diagnoseRejectedReplicaSet(evidence, workload);
@@ -45,7 +45,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
     return controllerWaitFinding('has a change that the controller-manager has not observed yet');
   if (wanted === 0) return offFinding('matches no node', /nodeSelector|nodeAffinity|tolerations/);
   const readyText = `has ${ready} of ${wanted} pods ready`;
-  if (isComplete(workload) && !isJob) return finding('works', ref, readyText);
+  if (isComplete(workload) && !isJob) return createFinding('works', ref, readyText);
   const podOwners =
     ref.kind === 'Deployment'
       ? (await evidence.list('ReplicaSet', ref.namespace)).filter(ownedBy([workload]))
@@ -57,7 +57,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   if (isComplete(workload))
     return rejection
       ? prependSymptom(ref, 'is running fewer pods than its parallelism allows', rejection)
-      : finding('works', ref, 'is running');
+      : createFinding('works', ref, 'is running');
   const podFinding = await diagnosePods(evidence, pods);
   const directCause =
     rejection?.state === 'doubtful' && podFinding?.state === 'broken'
@@ -102,9 +102,9 @@ async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promi
   if (reason === 'ScalingDisabled') return undefined;
   const cause: Finding =
     status === 'False'
-      ? finding('broken', refOf(autoscaler), `cannot scale up the workload: ${message}`)
+      ? createFinding('broken', refOf(autoscaler), `cannot scale up the workload: ${message}`)
       : markExpected(
-          finding('off', refOf(autoscaler), 'has minReplicas 0, and adds pods when its metrics rise'),
+          createFinding('off', refOf(autoscaler), 'has minReplicas 0, and adds pods when its metrics rise'),
         );
   return prependSymptom(ref, 'is scaled to 0', cause);
 }
@@ -114,17 +114,17 @@ async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promi
  * Evictions are a problem if the replacements are evicted too.
  */
 async function diagnoseEvictions(evidence: Evidence, pods: readonly Pod[]): Promise<Finding | undefined> {
-  const evicted = pods.filter(
+  const evictedPods = pods.filter(
     (pod) =>
       pod.status?.reason === 'Evicted' &&
-      evidence.nowMs - timeOf(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) < evictionMs,
+      evidence.nowMs - timeOf(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) < evictionWindowMs,
   );
-  const newestMs = Math.max(...evicted.map(({ metadata }) => timeOf(metadata.creationTimestamp)));
-  const isRepeated = evicted.some(
+  const newestMs = Math.max(...evictedPods.map(({ metadata }) => timeOf(metadata.creationTimestamp)));
+  const isRepeated = evictedPods.some(
     (pod) => timeOf(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) <= newestMs,
   );
-  const diagnosis = await diagnosePods(evidence, evicted);
-  return diagnosis && (isRepeated && evicted.length > 1 ? diagnosis : { ...diagnosis, state: 'waiting' });
+  const diagnosis = await diagnosePods(evidence, evictedPods);
+  return diagnosis && (isRepeated && evictedPods.length > 1 ? diagnosis : { ...diagnosis, state: 'waiting' });
 }
 
 /**
@@ -142,7 +142,7 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
   const ref = refOf(cronJob);
   if (cronJob.spec?.suspend === true)
     return markExpected(
-      finding('off', ref, 'is suspended', await blame(evidence, { ...ref, fields: /^spec.suspend/ })),
+      createFinding('off', ref, 'is suspended', await blame(evidence, { ...ref, fields: /^spec.suspend/ })),
     );
   const jobs = (await evidence.list('Job', ref.namespace))
     .filter(ownedBy([cronJob]))
@@ -150,14 +150,14 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
   const [job] = jobs;
   const { message, lastTimestamp } = (await warningOf(evidence, cronJob, /^FailedCreate$/)) ?? {};
   if (message !== undefined && !(timeOf(job?.metadata.creationTimestamp) >= timeOf(lastTimestamp)))
-    return finding(
+    return createFinding(
       'broken',
       ref,
       `cannot create Jobs: ${message}`,
       await blameAdmissionError(evidence, message, ref),
     );
   if (job === undefined)
-    return finding('works', ref, `has no Job at the moment; its schedule is ${cronJob.spec?.schedule}`);
+    return createFinding('works', ref, `has no Job at the moment; its schedule is ${cronJob.spec?.schedule}`);
   const cause = await diagnoseWorkload(evidence, job);
   const isFinished = (run: Workload, type: string) => conditionOf(run, type)?.status === 'True';
   const lastFinishedJob = jobs.find((run) => isFinished(run, 'Complete') || isFinished(run, 'Failed'));
@@ -168,10 +168,10 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
   if (lastFinishedJob !== undefined && isFinished(lastFinishedJob, 'Failed')) {
     if (!hasSucceeded)
       return prependSymptom(ref, 'failed in its last finished run', await diagnoseWorkload(evidence, lastFinishedJob));
-    if (lastFinishedJob === job) return finding('works', ref, 'succeeded in its last run');
+    if (lastFinishedJob === job) return createFinding('works', ref, 'succeeded in its last run');
   }
   if (cause.state !== 'works') return prependSymptom(ref, 'has not completed its current run', cause);
-  return finding(
+  return createFinding(
     'works',
     ref,
     `${lastFinishedJob === job ? 'has completed' : 'is running'} the Job ${job.metadata.name}`,

@@ -7,13 +7,13 @@ import type { LogLimits } from '../storage/segment-log.js';
 /** The oldest incidents are removed beyond this number, because their summaries stay in memory. */
 const incidentsMax = 1_000;
 /**
- * A marker file that persists `#evictedMs`, so that evicted incidents still count as expired after a restart.
+ * A marker file that persists `#evictedUntilMs`, so that evicted incidents still count as expired after a restart.
  */
 const evictedFile = 'evicted';
 
 export type StoredIncident = Omit<Incident, 'gaps'>;
 
-export interface Entry {
+export interface ArchiveEntry {
   readonly summary: IncidentSummary;
   /**
    * Identifies the failures of the incident, so that the incident keeps its ID when it is rebuilt with more
@@ -26,7 +26,7 @@ export interface Entry {
   readonly finalMs?: number | undefined;
 }
 
-export const isListed = ({ summary }: Entry): boolean => summary.isWithdrawn !== true;
+export const isListed = ({ summary }: ArchiveEntry): boolean => summary.isWithdrawn !== true;
 
 export const isOpen = ({ state }: IncidentSummary): boolean => state === 'ongoing' || state === 'recovered';
 
@@ -39,10 +39,10 @@ export class IncidentArchive implements Part {
   readonly #directory: string;
   readonly #limits: LogLimits;
   /** `unsaved` is an incident that has changed since its file was written. */
-  readonly #entries = new Map<number, Entry & { bytes: number; unsaved?: StoredIncident | undefined }>();
+  readonly #entries = new Map<number, ArchiveEntry & { bytes: number; unsaved?: StoredIncident | undefined }>();
   #lastId = 0;
   /** The end of the latest resolved incident that was removed because of the size or count limit. */
-  #evictedMs = 0;
+  #evictedUntilMs = 0;
 
   private constructor(world: World, directory: string, limits: LogLimits) {
     this.#world = world;
@@ -57,11 +57,11 @@ export class IncidentArchive implements Part {
     for (const name of await world.disk.list(directory)) {
       if (name === evictedFile) {
         const [block] = decodeBlocks(await world.disk.readFile(`${directory}/${name}`));
-        archive.#evictedMs = block?.head.toMs ?? 0;
+        archive.#evictedUntilMs = block?.head.toMs ?? 0;
       }
       if (!/^\d+\.incident$/.test(name)) continue;
       const data = await world.disk.readFile(`${directory}/${name}`);
-      const [block] = decodeBlocks<Entry & { fromMs: number; toMs: number }>(data);
+      const [block] = decodeBlocks<ArchiveEntry & { fromMs: number; toMs: number }>(data);
       archive.#lastId = Math.max(archive.#lastId, Number.parseInt(name, 10));
       if (block === undefined) {
         unreadable.push(Number.parseInt(name, 10));
@@ -75,7 +75,7 @@ export class IncidentArchive implements Part {
   }
 
   /** Returns the incidents that were not withdrawn, oldest first. */
-  entries(): Entry[] {
+  entries(): ArchiveEntry[] {
     return this.allEntries().filter(isListed);
   }
 
@@ -95,14 +95,14 @@ export class IncidentArchive implements Part {
   }
 
   /** Includes the incidents that were merged or withdrawn. */
-  allEntries(): Entry[] {
+  allEntries(): ArchiveEntry[] {
     return [...this.#entries.values()].sort((a, b) => a.summary.startMs - b.summary.startMs);
   }
 
   /** Whether an incident is over, and too old to be stored. */
   hasExpired({ state, lastMs }: Pick<IncidentSummary, 'state' | 'lastMs'>): boolean {
     const oldestMs = this.#world.clock.nowMs() - this.#limits.ageMaxMs;
-    return state === 'resolved' && (lastMs < oldestMs || lastMs <= this.#evictedMs);
+    return state === 'resolved' && (lastMs < oldestMs || lastMs <= this.#evictedUntilMs);
   }
 
   nextId(): number {
@@ -118,7 +118,7 @@ export class IncidentArchive implements Part {
   }
 
   /** Adds or replaces an incident in memory. The file is written by save(). */
-  put(incident: StoredIncident, identity: Omit<Entry, 'summary'>): void {
+  put(incident: StoredIncident, identity: Omit<ArchiveEntry, 'summary'>): void {
     const { steps: _steps, omitted: _omitted, ...summary } = incident;
     const existingEntry = this.#entries.get(incident.id);
     const isSame =
@@ -161,7 +161,7 @@ export class IncidentArchive implements Part {
     let { bytes } = this.status();
     const entriesByAge = [...this.#entries.values()].sort((a, b) => a.summary.lastMs - b.summary.lastMs);
     const openCount = entriesByAge.filter(({ summary }) => isOpen(summary)).length;
-    const previousMs = this.#evictedMs;
+    const previousMs = this.#evictedUntilMs;
     for (const entry of entriesByAge) {
       const isOverLimit = bytes > this.#limits.bytesMax || this.#entries.size > incidentsMax;
       if (!isOverLimit && entry.summary.lastMs >= oldestMs) break;
@@ -169,12 +169,12 @@ export class IncidentArchive implements Part {
       if (isOpen(entry.summary) && openCount <= incidentsMax / 2) continue;
       bytes -= entry.bytes;
       if (isOverLimit && entry.summary.state === 'resolved')
-        this.#evictedMs = Math.max(this.#evictedMs, entry.summary.lastMs);
+        this.#evictedUntilMs = Math.max(this.#evictedUntilMs, entry.summary.lastMs);
       await this.#remove(entry.summary.id);
     }
-    if (this.#evictedMs === previousMs) return;
+    if (this.#evictedUntilMs === previousMs) return;
     // The marker file is written last, so that a full disk cannot prevent the removals.
-    const block = encodeBlock({ fromMs: 0, toMs: this.#evictedMs }, Buffer.alloc(0));
+    const block = encodeBlock({ fromMs: 0, toMs: this.#evictedUntilMs }, Buffer.alloc(0));
     await this.#world.disk.writeFileAtomic(`${this.#directory}/${evictedFile}`, Buffer.concat(block));
   }
 

@@ -28,7 +28,7 @@ const cooldownMaxMs = 500;
 /**
  * Steps of these kinds do not open an incident directly, but the analysis may infer an incident from them.
  */
-const hints: ReadonlySet<StepKind> = new Set([
+const indirectSymptoms: ReadonlySet<StepKind> = new Set([
   'component.stalled',
   'api.stalled',
   'api.served',
@@ -87,7 +87,7 @@ export class IncidentUpdater {
   async append(cursor: Cursor, records: readonly StepRecord[], body: Uint8Array): Promise<void> {
     await this.#store.append(cursor, records, body);
     const fromMs = Math.min(...records.map(({ timeMs }) => timeMs));
-    if (records.some((record) => canOpenIncident(record) || hints.has(record.kind))) this.#markChanged(fromMs);
+    if (records.some((record) => canOpenIncident(record) || indirectSymptoms.has(record.kind))) this.#markChanged(fromMs);
     else this.noteEvidence(fromMs);
   }
 
@@ -117,7 +117,7 @@ export class IncidentUpdater {
     const deadline = new Promise<void>((resolve) => {
       timer = timers.setTimeout(resolve, waitMaxMs);
     });
-    await Promise.race([this.#enqueue(), deadline]).finally(() => timer?.cancel());
+    await Promise.race([this.#enqueueUpdate(), deadline]).finally(() => timer?.cancel());
     return this.#asOfMs;
   }
 
@@ -138,7 +138,7 @@ export class IncidentUpdater {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
-    await this.#enqueue();
+    await this.#enqueueUpdate();
   }
 
   #isActive(): boolean {
@@ -157,14 +157,14 @@ export class IncidentUpdater {
   #schedule(): void {
     if (this.#isClosed) return;
     this.#timer ??= this.#dependencies.world.timers.setTimeout(async () => {
-      await Promise.all([this.#enqueue(), this.#serialize(() => this.#save())]);
+      await Promise.all([this.#enqueueUpdate(), this.#serialize(() => this.#save())]);
       this.#timer = undefined;
       if (this.#isActive()) this.#schedule();
       else this.#store.clearCache();
     }, saveEveryMs);
   }
 
-  #enqueue(): Promise<void> {
+  #enqueueUpdate(): Promise<void> {
     this.#queued ??= this.#serialize(() => {
       this.#queued = undefined;
       return this.#update();

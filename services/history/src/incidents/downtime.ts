@@ -12,7 +12,7 @@ export type RecordStep = (instance: string, step: Step) => Promise<void>;
  * Determines what stopped while the history service (history-0) was down: only that service, some other
  * components too, or the whole cluster.
  */
-export class Downtime {
+export class DowntimeDetector {
   readonly #context: RecorderContext;
   readonly #lastRun: LastRun;
   readonly #recordStep: RecordStep;
@@ -20,7 +20,7 @@ export class Downtime {
    * The exits of components that have restarted. These exits are not recorded if the restart was a normal
    * `kubelab down` and `kubelab up`.
    */
-  readonly #exits = new Map<string, Step>();
+  readonly #pendingExits = new Map<string, Step>();
   #hasClusterStopped = false;
   /** Whether the cluster kept running while history-0 was down. */
   hasClusterKeptRunning = false;
@@ -35,7 +35,7 @@ export class Downtime {
     if (this.#lastRun.isOrderly) return;
     const { instance } = this.#context.telemetry;
     const text = 'goes down; the components buffer their records until it is back';
-    await this.#recordStep(instance, { ...this.unobservedExit(instance), text, timeMs: this.#exitMs() });
+    await this.#recordStep(instance, { ...this.unobservedExit(instance), text, timeMs: this.#estimateExitTimeMs() });
   }
 
   /** Returns an inferred exit step for a component that is known to have exited before `detectedAtMs`. */
@@ -64,14 +64,14 @@ export class Downtime {
       if (!this.hasClusterKeptRunning) void this.#recordStep(telemetry.instance, { kind: 'history.resumed', ...step });
       this.hasClusterKeptRunning = true;
     } else if (earlierRun !== undefined && lastHeartbeatAtMs !== undefined && componentKindOf(name) !== undefined)
-      this.#exits.set(name, this.unobservedExit(name, Math.min(startedAtMs, telemetry.journal.run)));
+      this.#pendingExits.set(name, this.unobservedExit(name, Math.min(startedAtMs, telemetry.journal.run)));
     if (!this.hasClusterKeptRunning && !this.#hasClusterStopped) {
       // Infer a whole-cluster crash only if `kubelab down` was not used and most components have restarted.
-      if (!isWithoutDown || this.#exits.size <= sources.list().length / 2) return;
+      if (!isWithoutDown || this.#pendingExits.size <= sources.list().length / 2) return;
       this.#recordClusterCrash();
     }
-    for (const [instance, exit] of this.#exits) void this.#recordStep(instance, exit);
-    this.#exits.clear();
+    for (const [instance, exit] of this.#pendingExits) void this.#recordStep(instance, exit);
+    this.#pendingExits.clear();
   }
 
   #recordClusterCrash(): void {
@@ -83,14 +83,14 @@ export class Downtime {
       text: isOrderly
         ? "is stopped without 'down': by a restart of Docker or of the computer, or by 'docker compose stop'"
         : "goes down all at once, without 'down': everything was killed, or the computer lost power",
-      earliestMs: this.#exitMs() - (isOrderly ? detectionMs : 2 * heartbeatIntervalMs),
-      timeMs: this.#exitMs(),
+      earliestMs: this.#estimateExitTimeMs() - (isOrderly ? detectionMs : 2 * heartbeatIntervalMs),
+      timeMs: this.#estimateExitTimeMs(),
       untilMs: this.#context.telemetry.journal.run,
       inferred: true,
     });
   }
 
-  #exitMs(): number {
+  #estimateExitTimeMs(): number {
     const { lastHeartbeatAtMs = Number.POSITIVE_INFINITY, isOrderly } = this.#lastRun;
     return Math.min(lastHeartbeatAtMs + (isOrderly ? 0 : heartbeatIntervalMs / 2), this.#context.telemetry.journal.run - 1);
   }

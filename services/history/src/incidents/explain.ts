@@ -3,7 +3,7 @@
 
 import type { Availability } from '@kubelab/history/availability';
 import { type Measurements, measure } from './availability/measure.js';
-import { during, spansIn, type TargetStates, toTimeline } from './availability/states.js';
+import { clipStates, spansIn, type TargetStates, toTimeline } from './availability/states.js';
 import { type Assessment, assess } from './inference/assessment.js';
 import { closingTimeMs, originOf } from './inference/episodes.js';
 import type { IncidentGraph, Incidents } from './inference/graph.js';
@@ -54,8 +54,8 @@ export function analyze(evidence: Evidence, addOlderMeasurements: (measured: Mea
       (a, b) => a.fromMs - b.fromMs || a.observer.localeCompare(b.observer),
     ),
   };
-  const grouped = groupIntoIncidents(model);
-  const incidents = assess(model, measurements, grouped).map((assessment) => {
+  const incidentGroups = groupIntoIncidents(model);
+  const incidents = assess(model, measurements, incidentGroups).map((assessment) => {
     const { graph } = assessment;
     const isPartial = graph.startMs < (evidence.recordingSinceMs ?? 0) || undefined;
     return {
@@ -65,7 +65,7 @@ export function analyze(evidence: Evidence, addOlderMeasurements: (measured: Mea
       finalMs: finalMsOf(assessment),
     };
   });
-  return { model, measurements, incidents, ownerOf: grouped.ownerOf };
+  return { model, measurements, incidents, ownerOf: incidentGroups.ownerOf };
 }
 
 function marksOf({ links }: IncidentGraph, { records }: Evidence): string[] {
@@ -107,18 +107,18 @@ export function availabilityIn(
     mergeSpans(spans.filter((span) => overlap(span, period))).map(intervalOf);
   const recordedSpan = { fromMs: Math.min(oldestMs, evidence.nowMs), toMs: evidence.nowMs };
   const unknown = { state: 'not-observed', evidence: [] } as const;
-  const expired = { ...unknown, fromMs: 0, toMs: recordedSpan.fromMs };
-  const future = { ...unknown, fromMs: recordedSpan.toMs, toMs: forever };
+  const expiredSpan = { ...unknown, fromMs: 0, toMs: recordedSpan.fromMs };
+  const futureSpan = { ...unknown, fromMs: recordedSpan.toMs, toMs: forever };
   const timelineOf = (states: TargetStates) =>
     toTimeline(
-      during({ ...states, spans: [expired, ...clipSpans(states.spans, recordedSpan), future] }, period),
+      clipStates({ ...states, spans: [expiredSpan, ...clipSpans(states.spans, recordedSpan), futureSpan] }, period),
       timelineIntervalsMax,
     );
   return {
     api: {
       noWrites: within(model.api.writes),
       noReads: within(model.api.reads),
-      unmeasured: within([expired, ...spansIn(api, 'not-observed')]),
+      unmeasured: within([expiredSpan, ...spansIn(api, 'not-observed')]),
     },
     timelines: [api, ...gateways, ...services.flatMap(({ ports }) => ports)].map(timelineOf),
   };

@@ -45,15 +45,15 @@ export class FreshnessMeter {
     const isResuming = sources
       .list()
       .some(({ name, client }) => this.#pendingSources.has(name) && (isStarting || client.connected));
-    const fullMs = folder.notStoringSinceMs();
+    const diskFullSinceMs = folder.notStoringSinceMs();
     const asOfMs = Math.min(
       updatedMs,
       progress.oldestWaitingMs(),
-      fullMs ?? nowMs,
+      diskFullSinceMs ?? nowMs,
       isResuming ? this.#resumedFromMs : nowMs,
     );
     const incomplete: Freshness['incomplete'][number][] = [];
-    if (fullMs !== undefined) incomplete.push({ reason: 'disk-full', timeMs: fullMs });
+    if (diskFullSinceMs !== undefined) incomplete.push({ reason: 'disk-full', timeMs: diskFullSinceMs });
     const { createdMs = 0, limits } = folder;
     // In a new cluster, other components may start a little earlier than history-0.
     const isClusterOlder =

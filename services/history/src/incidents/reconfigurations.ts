@@ -2,7 +2,7 @@ import type { Step } from '@kubelab/telemetry';
 import { createSerialQueue } from '@kubelab/world/helpers';
 import type { RecorderContext } from '../recorder.js';
 import type { RecordStep } from './downtime.js';
-import { guess } from './model/guesses.js';
+import { fallbackCause } from './model/guesses.js';
 import { longestTimeoutMs } from './model/tolerances.js';
 
 /**
@@ -17,17 +17,17 @@ export async function recordReconfigurations(
 ): Promise<(name: string, change: 'added' | 'removed') => Promise<void>> {
   const path = `${folder.path}/components`;
   const componentNames = new Set(sources.list().map(({ name }) => name));
-  const earlier = (await disk.exists(path))
+  const previousNames = (await disk.exists(path))
     ? Buffer.from(await disk.readFile(path))
         .toString()
         .split('\n')
         .filter(Boolean)
     : [...componentNames];
   const failedComponents = openSubjects.flatMap((subject) => /^component\/(.+)$/.exec(subject)?.[1] ?? []);
-  for (const name of new Set([...earlier, ...failedComponents]))
+  for (const name of new Set([...previousNames, ...failedComponents]))
     if (!componentNames.has(name)) await recordStep(name, removal(name));
   for (const name of componentNames)
-    if (!earlier.includes(name)) await recordStep(name, { ...createAddedStep(name), inferred: true });
+    if (!previousNames.includes(name)) await recordStep(name, { ...createAddedStep(name), inferred: true });
   const serialize = createSerialQueue();
   const save = () => serialize(() => folder.tryWrite(() => disk.writeFileAtomic(path, [...componentNames].join('\n'))));
   await save();
@@ -46,6 +46,6 @@ function createAddedStep(name: string): Step {
 
 function removal(name: string): Step {
   const subject = `component/${name}` as const;
-  const causes = [guess('command.given', subject, longestTimeoutMs)];
+  const causes = [fallbackCause('command.given', subject, longestTimeoutMs)];
   return { kind: 'component.removed', subject, text: 'is no longer part of the cluster', causes };
 }

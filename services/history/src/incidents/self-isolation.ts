@@ -1,6 +1,6 @@
 import { limits } from '@kubelab/wire';
 import type { RecordStep } from './downtime.js';
-import { guess } from './model/guesses.js';
+import { fallbackCause } from './model/guesses.js';
 
 /**
  * Records the periods in which the history service (history-0) cannot reach any other component. Such a
@@ -25,7 +25,7 @@ export class SelfIsolation {
       kind: 'component.silent',
       subject,
       text: 'cannot reach any other component, so it is probably disconnected from the network',
-      causes: [guess('failure', subject)],
+      causes: [fallbackCause('failure', subject)],
       timeMs: lostMs,
       earliestMs: lostMs - limits.quietMs,
       inferred: true,
@@ -41,7 +41,7 @@ export class SelfIsolation {
       kind: 'component.answering',
       subject,
       text: 'reaches other components again',
-      causes: [guess('component.silent', subject)],
+      causes: [fallbackCause('component.silent', subject)],
     });
   }
 }

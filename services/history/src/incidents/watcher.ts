@@ -2,9 +2,9 @@ import type { Step, StepCause, StepRecord, StepWithout, Subject } from '@kubelab
 import { limits } from '@kubelab/wire';
 import { waitForAbort, type Timer } from '@kubelab/world';
 import type { RecorderContext, Source } from '../recorder.js';
-import { Downtime, type ExitStep, type RecordStep } from './downtime.js';
+import { DowntimeDetector, type ExitStep, type RecordStep } from './downtime.js';
 import { takeOverRun } from './last-run.js';
-import { guess, signalsTo } from './model/guesses.js';
+import { fallbackCause, signalsTo } from './model/guesses.js';
 import { recordReconfigurations } from './reconfigurations.js';
 import { SelfIsolation } from './self-isolation.js';
 
@@ -56,12 +56,12 @@ export async function watchSources(
     store({ ...step, instance, timeMs: step.timeMs ?? tracer.nowMs() });
   const subject = `component/${self}` as const;
   const run = await takeOverRun(context);
-  const downtime = new Downtime(context, run.lastRun, record);
+  const downtime = new DowntimeDetector(context, run.lastRun, record);
   await downtime.recordOwnExit();
   const reconfigured = await recordReconfigurations(context, record, openSubjects);
   const isolation = new SelfIsolation(self, record);
   const watches = new Set<SourceWatch>();
-  const watching = sources.each(async (source) => {
+  const watching = sources.runForEach(async (source) => {
     if (source.name === self) return;
     const watch = new SourceWatch(context, source, { record, isolation });
     watches.add(watch);
@@ -134,7 +134,7 @@ class SourceWatch {
     this.#subject = `component/${source.name}`;
     this.#recordStep = (step) => void record(source.name, { ...step, subject: this.#subject });
     if (source.client.connected) this.#onOpened();
-    const unfollow = source.follow((event, machine) => {
+    const unfollow = source.onConnectionChange((event, machine) => {
       if (event === 'opened') this.#onOpened();
       else if (event === 'refused') this.#onRefused(machine);
       else this.#onLost(event);
@@ -173,7 +173,7 @@ class SourceWatch {
   recordMissing(): void {
     this.#isUnresponsiveRecorded = true;
     const text = 'is unreachable: history-0 has not connected to it since history-0 started';
-    const causes = [guess('failure', this.#subject)];
+    const causes = [fallbackCause('failure', this.#subject)];
     const timeMs = this.#context.telemetry.journal.run;
     this.#recordStep({ kind: 'component.silent', text, causes, timeMs, inferred: true });
   }
@@ -186,8 +186,8 @@ class SourceWatch {
       this.#recordStep({ kind: 'component.answering', text: 'responds to history-0' });
     else if (this.#isUnresponsiveRecorded) {
       const causes = [
-        guess('command.mended', this.#subject, 10_000),
-        guess('component.silent', this.#subject),
+        fallbackCause('command.mended', this.#subject, 10_000),
+        fallbackCause('component.silent', this.#subject),
       ];
       this.#recordStep({ kind: 'component.answering', text: 'responds to history-0 again', causes });
     }
@@ -195,14 +195,14 @@ class SourceWatch {
     this.#state = 'connected';
   }
 
-  #onLost(how: 'cut' | 'leaving' | 'silent'): void {
+  #onLost(reason: 'cut' | 'leaving' | 'silent'): void {
     const { world, telemetry } = this.#context;
-    this.#state = how;
+    this.#state = reason;
     // The unresponsive period begins with the ping that gets no response.
-    this.#lostMs = telemetry.tracer.nowMs() - (how === 'silent' ? limits.silenceMaxMs : 0);
+    this.#lostMs = telemetry.tracer.nowMs() - (reason === 'silent' ? limits.silenceMaxMs : 0);
     this.#isExitRecorded = false;
     this.#deadMachine = undefined;
-    if (how === 'silent')
+    if (reason === 'silent')
       this.#confirmTimer = world.timers.setTimeout(() => this.#onUnresponsive(), confirmDelayMs);
   }
 

@@ -64,18 +64,18 @@ export class Automaton {
     const dfa = this.#dfa;
     const byte = scan.body[scan.offset] ?? newline;
     const { rune, width } = byte < 0x80 ? { rune: byte, width: 1 } : runeAt(scan.body, scan.offset);
-    const follow = (state: State | undefined): State | null =>
+    const transitionFrom = (state: State | undefined): State | null =>
       byte === newline
         ? dfa.step(state, dfa.numClasses, endOfText, unanchored)
         : dfa.step(state, dfa.runeClass(rune), rune, unanchored);
     const currentState = this.#states.get(scan.state);
-    let nextState = this.#states.size < statesMax - 1 ? follow(currentState) : null;
+    let nextState = this.#states.size < statesMax - 1 ? transitionFrom(currentState) : null;
     if (nextState === null) {
       // This table or re2js's cache is full, so reset the cache.
       const restored: State = dfa.resetCache(currentState);
       this.#reset();
       scan.state = this.#idOf(restored);
-      nextState = follow(restored);
+      nextState = transitionFrom(restored);
       if (nextState === null) throw new Error('an empty cache has room for a state');
     }
     const entry = nextState.isMatch ? matches : byte === newline ? noMatchEntry : this.#idOf(nextState);

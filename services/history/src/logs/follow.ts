@@ -21,7 +21,7 @@ interface PlacedBlock {
  * Returns the next page of matching lines after the given offsets, merged from all parts of the store. Used
  * to follow and to export logs.
  */
-export async function follow(
+export async function readLinesAfter(
   store: LogStore,
   scanner: Scanner,
   afterOffsets: readonly LogOffset[],
@@ -39,7 +39,7 @@ export async function follow(
     const index = orders.indexOf(Math.min(...orders));
     const earliestBlock = nextBlocks[index];
     if (earliestBlock === undefined) return { lines, offsets: offsets() };
-    const hits = await scanner.hits(earliestBlock.block, earliestBlock.offset.line);
+    const hits = await scanner.findMatches(earliestBlock.block, earliestBlock.offset.line);
     if (hits !== undefined)
       for (const start of hits.lineStarts) {
         const line = lineAt(hits.origin, earliestBlock.block.body, start);

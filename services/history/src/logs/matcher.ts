@@ -17,7 +17,7 @@ const programSizeMax = 5_000;
 /** A pattern without operators: ordinary characters and escaped punctuation. */
 const literalPattern = /^(?:[^\\.+*?()|[\]{}^$\n\p{Cs}\uFFFD]|\\[ -/:-@[-`{-~])*$/u;
 
-export const everyLine: Matcher = (body, from) => {
+export const matchAllLines: Matcher = (body, from) => {
   const lineStarts: number[] = [];
   for (let start = from; start < body.length; start = nextLine(body, start)) lineStarts.push(start);
   return lineStarts;
@@ -25,7 +25,7 @@ export const everyLine: Matcher = (body, from) => {
 
 /** Throws WireError if `grep` is not a regular expression of RE2, or too large. */
 export function matcherOf(grep: string): Matcher {
-  if (grep === '') return everyLine;
+  if (grep === '') return matchAllLines;
   if (literalPattern.test(grep)) return literalMatcher(Buffer.from(grep.replace(/\\(.)/g, '$1')));
   const size = programSize(grep);
   if (size > programSizeMax)
@@ -45,14 +45,14 @@ export function matcherOf(grep: string): Matcher {
 function literalMatcher(literal: Buffer): Matcher {
   return (body, from) => {
     const lineStarts: number[] = [];
-    for (let hit = body.indexOf(literal, from + linePrefixBytes); hit >= 0; ) {
-      let start = body.lastIndexOf(newline, hit) + 1;
+    for (let matchOffset = body.indexOf(literal, from + linePrefixBytes); matchOffset >= 0; ) {
+      let start = body.lastIndexOf(newline, matchOffset) + 1;
       // Ignore a match inside the line's timestamp prefix.
-      if (hit >= start + linePrefixBytes) {
+      if (matchOffset >= start + linePrefixBytes) {
         lineStarts.push(start);
-        start = nextLine(body, hit);
+        start = nextLine(body, matchOffset);
       }
-      hit = body.indexOf(literal, start + linePrefixBytes);
+      matchOffset = body.indexOf(literal, start + linePrefixBytes);
     }
     return lineStarts;
   };

@@ -1,7 +1,7 @@
 import type { LogLine } from '@kubelab/history/logs';
 import type { Block } from '../storage/block.js';
 import { type LinesHead, lineAt, timeAt } from './lines.js';
-import type { Hits } from './scanner.js';
+import type { BlockMatches } from './scanner.js';
 
 /** Orders all lines: by their time, then by the arrival of their blocks, then within a block. */
 export type LineKey = readonly [timeMs: number, order: number, start: number];
@@ -27,7 +27,7 @@ export class NewestLines {
   #candidates: Candidate[] = [];
   #bytes = 0;
   /** The newest line that did not fit. */
-  #floor: LineKey | undefined;
+  #cutoff: LineKey | undefined;
 
   /** `beforeKey` is the pagination cursor: lines with this key or a later one are ignored. */
   constructor(limits: PageLimits, beforeKey: LineKey | undefined) {
@@ -37,14 +37,14 @@ export class NewestLines {
 
   /** Whether lines of this period may change the result. */
   wants({ fromMs, toMs }: { readonly fromMs: number; readonly toMs: number }): boolean {
-    return toMs >= (this.#floor?.[0] ?? 0) && fromMs <= (this.#beforeKey?.[0] ?? fromMs);
+    return toMs >= (this.#cutoff?.[0] ?? 0) && fromMs <= (this.#beforeKey?.[0] ?? fromMs);
   }
 
-  offer({ head, body }: Block<LinesHead>, { origin, lineStarts }: Hits): void {
+  offer({ head, body }: Block<LinesHead>, { origin, lineStarts }: BlockMatches): void {
     const { linesMax, bytesMax } = this.#limits;
     for (const start of lineStarts.toReversed()) {
       const key: LineKey = [timeAt(body, start), head.order, start];
-      if (this.#floor !== undefined && compareKeys(key, this.#floor) < 0) continue;
+      if (this.#cutoff !== undefined && compareKeys(key, this.#cutoff) < 0) continue;
       if (this.#beforeKey !== undefined && compareKeys(key, this.#beforeKey) >= 0) continue;
       const line = lineAt(origin, body, start);
       const bytes = jsonBytes(line);
@@ -57,10 +57,10 @@ export class NewestLines {
   /** The lines are oldest first. `older` is the cursor for the next, older page, if there is one. */
   result(): { readonly lines: LogLine[]; readonly older: LineKey | undefined } {
     this.#trim();
-    const floor = this.#floor;
+    const cutoff = this.#cutoff;
     return {
       lines: this.#candidates.map(({ line }) => line).reverse(),
-      older: floor && [floor[0], floor[1], floor[2] + 1],
+      older: cutoff && [cutoff[0], cutoff[1], cutoff[2] + 1],
     };
   }
 
@@ -71,7 +71,7 @@ export class NewestLines {
     this.#bytes = 0;
     for (const candidate of sorted) {
       if (this.#candidates.length >= linesMax || this.#bytes + candidate.bytes > bytesMax) {
-        this.#floor = candidate.key;
+        this.#cutoff = candidate.key;
         return;
       }
       this.#candidates.push(candidate);

@@ -7,23 +7,23 @@ const turnMs = 10;
 export class Pace {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #signal: AbortSignal;
-  #dueMs: number;
+  #sliceEndMs: number;
 
   constructor(world: Pick<World, 'clock' | 'timers'>, signal: AbortSignal) {
     this.#world = world;
     this.#signal = signal;
-    this.#dueMs = world.clock.monotonicMs() + turnMs;
+    this.#sliceEndMs = world.clock.monotonicMs() + turnMs;
   }
 
   /** Whether the time slice is used up or the signal has aborted. The caller must then await pause(). */
   get isDue(): boolean {
-    return this.#signal.aborted || this.#world.clock.monotonicMs() >= this.#dueMs;
+    return this.#signal.aborted || this.#world.clock.monotonicMs() >= this.#sliceEndMs;
   }
 
   /** Rejects with WireError `canceled` if the signal has aborted. */
   async pause(): Promise<void> {
     await new Promise<void>((resolve) => this.#world.timers.setImmediate(resolve));
     if (this.#signal.aborted) throw new WireError('canceled', 'the search was canceled');
-    this.#dueMs = this.#world.clock.monotonicMs() + turnMs;
+    this.#sliceEndMs = this.#world.clock.monotonicMs() + turnMs;
   }
 }

@@ -19,7 +19,7 @@ const searchesMax = 32;
 export async function recordLogs(context: RecorderContext): Promise<Recorder> {
   const store = await LogStore.open(context.folder, context.world.clock);
   const exporter = await startExport(context, store);
-  const collectionTask = context.sources.each(async (source) => {
+  const collectionTask = context.sources.runForEach(async (source) => {
     if (kindOf(source.name) === 'kubelet') await collectContainerLogs(context, store, source);
   });
   let searches = 0;
@@ -40,7 +40,7 @@ export async function recordLogs(context: RecorderContext): Promise<Recorder> {
       },
     },
     close: async () => {
-      await Promise.all([collectionTask, exporter?.ended]);
+      await Promise.all([collectionTask, exporter?.done]);
     },
   };
 }

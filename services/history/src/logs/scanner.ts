@@ -6,7 +6,7 @@ import type { Selection } from './selection.js';
 /** The origin cache is cleared when its keys have this many characters in total. */
 const verdictsLengthMax = 2 ** 20;
 
-export interface Hits {
+export interface BlockMatches {
   readonly origin: Origin;
   /** The byte offsets of the matching lines in the block's body, in order. */
   readonly lineStarts: readonly number[];
@@ -29,17 +29,17 @@ export class Scanner {
   }
 
   /** Returns undefined if the block has no matching lines at or after the offset `from`. */
-  async hits({ head, body }: Block<LinesHead>, from = 0): Promise<Hits | undefined> {
+  async findMatches({ head, body }: Block<LinesHead>, from = 0): Promise<BlockMatches | undefined> {
     if (this.#pace.isDue) await this.#pace.pause();
     const { sinceMs, untilMs, matcher } = this.selection;
     if (head.toMs < sinceMs || head.fromMs > untilMs) return undefined;
-    const firstLine = body.indexOf(newline) + 1;
-    const json = body.toString('utf8', 0, firstLine);
+    const firstLineStart = body.indexOf(newline) + 1;
+    const json = body.toString('utf8', 0, firstLineStart);
     // Lines that the user may not read are not searched at all. Otherwise the duration of a search would
     // reveal their content.
     const origin = this.#verdicts.has(json) ? this.#verdicts.get(json) : await this.#checkOrigin(json);
     if (!origin) return undefined;
-    let lineStarts = await matcher(body, Math.max(from, firstLine), this.#pace);
+    let lineStarts = await matcher(body, Math.max(from, firstLineStart), this.#pace);
     if (head.fromMs < sinceMs || head.toMs > untilMs)
       lineStarts = lineStarts.filter((start) => timeAt(body, start) >= sinceMs && timeAt(body, start) <= untilMs);
     return lineStarts.length === 0 ? undefined : { origin, lineStarts };

@@ -4,7 +4,7 @@ import { WireError } from '@kubelab/wire';
 import type { Query, RecorderContext } from '../recorder.js';
 import { readNumber, readString } from '../request-fields.js';
 import type { Gaps } from '../storage/gaps.js';
-import { follow, formatPosition, parseNumbers, parsePosition } from './follow.js';
+import { readLinesAfter, formatPosition, parseNumbers, parsePosition } from './follow.js';
 import { type Origin, type PodOrigin, timeAt } from './lines.js';
 import { type LineKey, NewestLines } from './newest.js';
 import { Pace } from './pace.js';
@@ -47,14 +47,14 @@ export async function search(
   const endOffsets = store.endOffsets();
   const newest = after === undefined ? new NewestLines(limits, before) : undefined;
   await scan(store, scanner, endOffsets, { newest, histogram });
-  const commonFields = { histogram, gaps: await gapsOf(gaps, selection) };
+  const commonFields = { histogram, gaps: await findReadableGaps(gaps, selection) };
   if (newest !== undefined) {
     const { lines, older } = newest.result();
     return { lines, older: older?.join('-'), position: formatPosition(endOffsets), ...commonFields };
   }
-  const followed = await follow(store, scanner, after ?? endOffsets, limits);
-  const lines = followed.lines.map(({ line }) => line).sort((a, b) => a.timeMs - b.timeMs);
-  return { lines, position: formatPosition(followed.offsets), ...commonFields };
+  const followResult = await readLinesAfter(store, scanner, after ?? endOffsets, limits);
+  const lines = followResult.lines.map(({ line }) => line).sort((a, b) => a.timeMs - b.timeMs);
+  return { lines, position: formatPosition(followResult.offsets), ...commonFields };
 }
 
 /**
@@ -82,7 +82,7 @@ async function scan(
     for (const block of (await log.read(segment, 0, selection.maySelect)).reverse()) {
       if (segment.number === end?.segment && block.start >= end.block) continue;
       const mayBeOnPage = newest?.wants(block.head);
-      const hits = mayBeOnPage || histogram !== undefined ? await scanner.hits(block) : undefined;
+      const hits = mayBeOnPage || histogram !== undefined ? await scanner.findMatches(block) : undefined;
       if (hits === undefined) continue;
       if (mayBeOnPage) newest?.offer(block, hits);
       if (histogram !== undefined) addToHistogram(histogram, block.body, hits.lineStarts);
@@ -105,7 +105,7 @@ function addToHistogram(
   }
 }
 
-async function gapsOf(gaps: Gaps, selection: Selection): Promise<Gap[]> {
+async function findReadableGaps(gaps: Gaps, selection: Selection): Promise<Gap[]> {
   const originOf = ({ origin, source }: LogGap): Origin => origin ?? { component: source };
   const matchingGaps = await gaps.find(selection, (gap) => gap.lane === 'logs' && selection.selects(originOf(gap)));
   const readable: Gap[] = [];

@@ -5,7 +5,7 @@ import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
 import type { BlockFilter } from '../storage/block.js';
 import { findTraceId, kindOf, newline, type Origin, textAt } from './lines.js';
-import { everyLine, type Matcher, matcherOf } from './matcher.js';
+import { matchAllLines, type Matcher, matcherOf } from './matcher.js';
 import type { LogPart } from './store.js';
 
 const podFields = ['namespace', 'pod', 'container', 'node', 'owner', 'selector'] as const;
@@ -31,7 +31,7 @@ export const selectAll: Selection = {
   sourceType: undefined,
   sinceMs: 0,
   untilMs: Number.POSITIVE_INFINITY,
-  matcher: everyLine,
+  matcher: matchAllLines,
   selects: () => true,
   mayRead: async () => true,
 };

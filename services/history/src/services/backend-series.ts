@@ -35,14 +35,14 @@ export class BackendSeries {
 
   /** Adds a record without calling `onChange`. */
   load({ service, ...point }: BackendRecord): void {
-    const { points } = this.#entry(service);
+    const { points } = this.#touchEntry(service);
     if (points.push(point) > pointsMax) points.shift();
   }
 
   noteSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
     const { name, namespace } = slice.metadata;
     const service = serviceOf(slice);
-    const { slices, points } = this.#entry(service);
+    const { slices, points } = this.#touchEntry(service);
     const readyEndpoints = (slice.endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready !== false)
       .slice(0, namesMax + 1)
@@ -70,7 +70,7 @@ export class BackendSeries {
     );
   }
 
-  #entry(service: string): Entry {
+  #touchEntry(service: string): Entry {
     // Reinsert the entry, so that the map stays in least-recently-used order.
     const entry = this.#entries.get(service) ?? { points: [], slices: new Map() };
     this.#entries.delete(service);
@@ -82,7 +82,7 @@ export class BackendSeries {
 }
 
 function namesIfComplete(names: readonly (string | undefined)[]): string[] {
-  const distinct = new Set(names);
-  const knownNames = [...distinct].filter((name) => name !== undefined);
-  return knownNames.length === distinct.size && knownNames.length <= namesMax ? knownNames.sort() : [];
+  const distinctNames = new Set(names);
+  const knownNames = [...distinctNames].filter((name) => name !== undefined);
+  return knownNames.length === distinctNames.size && knownNames.length <= namesMax ? knownNames.sort() : [];
 }

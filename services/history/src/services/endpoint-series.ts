@@ -34,19 +34,19 @@ export class EndpointSeries {
 
   /** Adds a record without calling `onChange`. */
   load({ service, ...point }: EndpointRecord): void {
-    const { points } = this.#entry(service);
+    const { points } = this.#touchEntry(service);
     if (points.push(point) > pointsMax) points.shift();
   }
 
   noteService(service: string, timeMs: number, isDeleted: boolean): void {
-    const entry = this.#entry(service);
+    const entry = this.#touchEntry(service);
     entry.isDeleted = isDeleted;
     if (isDeleted) this.#addPoint(service, { timeMs, ready: 0, isDeleted });
   }
 
   noteSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
     const service = serviceOf(slice);
-    const entry = this.#entry(service);
+    const entry = this.#touchEntry(service);
     if (isDeleted) entry.slices.delete(slice.metadata.name);
     else entry.slices.set(slice.metadata.name, readyEndpointNames(slice));
     if (!entry.isDeleted)
@@ -77,14 +77,14 @@ export class EndpointSeries {
   }
 
   #addPoint(service: string, point: Point): void {
-    const lastPoint = this.#entry(service).points.at(-1);
+    const lastPoint = this.#touchEntry(service).points.at(-1);
     if (lastPoint?.ready === point.ready && lastPoint.isDeleted === point.isDeleted) return;
     const record = { service, ...point, timeMs: Math.max(point.timeMs, lastPoint?.timeMs ?? 0) };
     this.load(record);
     this.#onChange(record);
   }
 
-  #entry(service: string): Entry {
+  #touchEntry(service: string): Entry {
     // Reinsert the entry, so that the map stays in least-recently-used order.
     const entry = this.#entries.get(service) ?? { points: [], slices: new Map(), isDeleted: false };
     this.#entries.delete(service);

@@ -38,7 +38,7 @@ export class FailedConnections {
    * Returns the Services and pods that a namespace's pods connect to. Reads the kube-proxy records first,
    * because periodic socket samples miss short connections.
    */
-  async dependencies(namespace: string): Promise<DependencyList> {
+  async listDependencies(namespace: string): Promise<DependencyList> {
     const nowMs = this.#context.telemetry.tracer.nowMs();
     const missing = await this.#update(nowMs);
     return { dependencies: this.#context.sockets.dependencies.list(namespace, nowMs), missing };

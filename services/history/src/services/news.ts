@@ -22,7 +22,7 @@ import type { RecentTraffic } from './traffic.js';
  */
 const systemServicePattern = /^(default\/kubernetes|kube-system\/(kube-dns|kubelab-ingress))$/;
 
-export const followedKinds = [
+export const watchedKinds = [
   'Service',
   'EndpointSlice',
   'NetworkPolicy',
@@ -51,7 +51,7 @@ function requestCheck(
   const [namespace = '', name = ''] = service.split('/');
   const target: Target = { kind: 'Service', namespace, name };
   if (name !== '' && !systemServicePattern.test(service) && (mayIndicateFailure || watch.isSuspected(target)))
-    watch.doubt(target, timeMs);
+    watch.scheduleCheck(target, timeMs);
 }
 
 export function noteObject({ endpoints, traffic, watch }: Measurements, sighting: ObjectUpdate): void {
@@ -62,7 +62,7 @@ export function noteObject({ endpoints, traffic, watch }: Measurements, sighting
     const service = keyOf(object);
     if (!isListed) watch.checkIngressesSoon(timeMs, service);
     endpoints.noteService(service, timeMs, isDeleted);
-    if (isDeleted) traffic.forget(service);
+    if (isDeleted) traffic.delete(service);
     else if (!isListed) traffic.reset(service, timeMs);
     requestCheck(
       watch,
@@ -106,7 +106,7 @@ export function noteDeniedQueries(
 ): void {
   for (const pod of deniedDnsClients(failedConnections)) {
     const [namespace = '', name = ''] = pod.split('/');
-    watch.doubt({ kind: 'Pod', namespace, name }, timeMs);
+    watch.scheduleCheck({ kind: 'Pod', namespace, name }, timeMs);
   }
 }
 

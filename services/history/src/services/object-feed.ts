@@ -56,10 +56,10 @@ export class ObjectFeed {
 
   /** Resolves when history-0 stops. */
   async run(): Promise<void> {
-    await this.#context.sources.each(async ({ name, follow, over }) => {
+    await this.#context.sources.runForEach(async ({ name, onConnectionChange, over }) => {
       if (!name.startsWith('apiserver')) return;
       this.#listSoon();
-      const stop = follow((event) => event !== 'refused' && this.#listSoon());
+      const stop = onConnectionChange((event) => event !== 'refused' && this.#listSoon());
       await waitForAbort(over);
       stop();
     });

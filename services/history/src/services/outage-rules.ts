@@ -11,7 +11,7 @@ const waitTimeoutMs = 60_000;
 /** Clients may wait this long for the normal replacement of a pod, as in a rollout with `Recreate`. */
 const replacementMs = 10_000;
 /** A Service that has had no endpoint for this long is not merely flapping. */
-const establishedMs = 10_000;
+const establishedAfterMs = 10_000;
 /** After a cluster restarts, its old endpoints look ready until the kubelets report, for up to this long. */
 const restartMs = 30_000;
 
@@ -20,7 +20,7 @@ export interface OutageContext {
   readonly target: Ref;
   readonly nowMs: number;
   /** When history-0 first suspected that the target is failing. */
-  readonly doubtedMs: number;
+  readonly suspectedSinceMs: number;
   /** When a Service lost its last endpoint. Undefined if it has an endpoint now, or never had any. */
   readonly lostMs: number | undefined;
   readonly traffic: Traffic;
@@ -71,7 +71,7 @@ function withoutOldSuspects(finding: Finding, { traffic, trafficSinceMs = 0 }: O
  * Service has had no endpoint for a while, and evidence points to an edit before that.
  */
 export function isEstablished({ finding }: Outage, { nowMs, lostMs }: OutageContext): boolean {
-  if (finding.state !== 'broken' || lostMs === undefined || nowMs - lostMs < establishedMs) return false;
+  if (finding.state !== 'broken' || lostMs === undefined || nowMs - lostMs < establishedAfterMs) return false;
   return finding.changes.some(
     ({ type, timeMs, isCircumstantial }) => type === 'updated' && !isCircumstantial && timeMs <= lostMs,
   );
@@ -81,26 +81,26 @@ type Symptom = readonly [text: string, sinceMs: number | undefined] | undefined;
 
 function serviceSymptom(finding: Finding, context: OutageContext): Symptom {
   const { state, symptom, links, changes } = finding;
-  const { nowMs, doubtedMs, lostMs, traffic } = context;
+  const { nowMs, suspectedSinceMs, lostMs, traffic } = context;
   const text = links[0]?.text ?? '';
-  const failingMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
+  const failingSinceMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
   const lastChange = changes.at(-1);
   if (symptom !== 'noPod') {
     if (state !== 'broken') return undefined;
     // Without failed connections, report an outage only if a recent change made the Service unreachable.
     const isClosed =
-      lastChange !== undefined && lastChange.timeMs >= doubtedMs - sameMomentMs && traffic.failures === undefined;
-    return [text, failingMs ?? (isClosed ? lastChange.timeMs : undefined)];
+      lastChange !== undefined && lastChange.timeMs >= suspectedSinceMs - sameMomentMs && traffic.failures === undefined;
+    return [text, failingSinceMs ?? (isClosed ? lastChange.timeMs : undefined)];
   }
-  if (state === 'broken') return [text, lostMs ?? failingMs];
-  if (state === 'doubtful') return [text, lostMs === undefined ? failingMs : undefined];
+  if (state === 'broken') return [text, lostMs ?? failingSinceMs];
+  if (state === 'doubtful') return [text, lostMs === undefined ? failingSinceMs : undefined];
   if (state === 'waiting') {
-    const isOverdue = nowMs - Math.max(doubtedMs, lostMs ?? 0) > waitTimeoutMs;
+    const isOverdue = nowMs - Math.max(suspectedSinceMs, lostMs ?? 0) > waitTimeoutMs;
     return isOverdue || failsClients(finding, context) ? [text, lostMs] : undefined;
   }
   // Scaling to zero is an outage only if the Service has clients. A recent success also shows that, because
   // refused connections are not always counted.
-  const hadClients = failingMs !== undefined || (traffic.succeededMs ?? 0) > (lostMs ?? nowMs) - sameMomentMs;
+  const hadClients = failingSinceMs !== undefined || (traffic.succeededMs ?? 0) > (lostMs ?? nowMs) - sameMomentMs;
   const isDeletion = lastChange?.fields.every(({ field }) => field.endsWith('deletionTimestamp')) ?? true;
   return hadClients && !isDeletion ? [text, lostMs] : undefined;
 }
@@ -125,15 +125,15 @@ function failsClients(
  */
 function ingressSymptom(
   { state, symptom, links, changes }: Finding,
-  { doubtedMs, traffic }: OutageContext,
+  { suspectedSinceMs, traffic }: OutageContext,
 ): Symptom {
   const lastChange = changes.at(-1);
   if (state !== 'broken' || symptom !== 'noRoute' || lastChange === undefined) return undefined;
   const isBreaking = lastChange.type === 'updated' || (lastChange.type === 'deleted' && lastChange.kind === 'IngressClass');
   // A recent breaking change is enough, because without an ingress controller no failed requests are counted.
-  const isRecent = isBreaking && lastChange.timeMs >= doubtedMs - sameMomentMs;
-  const failingMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
-  return [links[0]?.text ?? '', isRecent ? lastChange.timeMs : failingMs];
+  const isRecent = isBreaking && lastChange.timeMs >= suspectedSinceMs - sameMomentMs;
+  const failingSinceMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
+  return [links[0]?.text ?? '', isRecent ? lastChange.timeMs : failingSinceMs];
 }
 
 /**
@@ -145,10 +145,10 @@ function podSymptom({ symptom, links, changes }: Finding): Symptom {
 
 function workloadSymptom(
   { state, symptom, changes }: Finding,
-  { target, nowMs, doubtedMs, isRollingOut }: OutageContext,
+  { target, nowMs, suspectedSinceMs, isRollingOut }: OutageContext,
 ): Symptom {
   const isOverdue =
-    state === 'waiting' && nowMs - doubtedMs > waitTimeoutMs && changes.some(({ isInferred }) => !isInferred);
+    state === 'waiting' && nowMs - suspectedSinceMs > waitTimeoutMs && changes.some(({ isInferred }) => !isInferred);
   if (state !== 'broken' && !isOverdue) return undefined;
   if (symptom === 'podsRejected') return ['cannot create pods', nowMs];
   if (target.kind === 'Job') return undefined;

@@ -33,7 +33,7 @@ export interface Outage {
  * Returns the steps from the causing changes, through the affected objects, to the symptom. During a
  * troubleshooting exercise, only the symptom is returned.
  */
-export function failingSteps({ target, title, sinceMs, finding }: Outage, isExercise: boolean): Step[] {
+export function createOutageSteps({ target, title, sinceMs, finding }: Outage, isExercise: boolean): Step[] {
   const timeMs = Math.max(sinceMs, ...finding.changes.map((change) => change.timeMs + 1));
   const symptom = {
     kind: 'app.failing',

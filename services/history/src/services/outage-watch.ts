@@ -14,7 +14,7 @@ import {
 import type { RecorderContext } from '../recorder.js';
 import type { EndpointSeries } from './endpoint-series.js';
 import { isEstablished, outageOf } from './outage-rules.js';
-import { failingSteps, type Outage, recoveredSteps, subjectOf, unconfirmedStep } from './outage-steps.js';
+import { createOutageSteps, type Outage, recoveredSteps, subjectOf, unconfirmedStep } from './outage-steps.js';
 import type { RecentTraffic } from './traffic.js';
 
 const tickMs = 500;
@@ -67,15 +67,15 @@ export interface OutageRecord {
 interface SuspectedTarget {
   readonly target: Target;
   /** When the target was first suspected. */
-  readonly doubtedMs: number;
+  readonly suspectedSinceMs: number;
   /** When the target last changed. */
   newsMs: number;
-  dueMs: number;
+  dueAtMs: number;
   told?: ReportedOutage | undefined;
   /** The incident already says that its recovery is not confirmed. */
   isUnconfirmed?: boolean;
   /** When a diagnosis last attributed the target's problem to a cluster failure. */
-  faultMs?: number;
+  lastFaultAtMs?: number;
   /** The last verdict, and since when it holds. */
   verdict?: { readonly text: string; readonly sinceMs: number } | undefined;
   rollout?: { readonly generation: number; readonly progress: number; readonly isOn: boolean };
@@ -84,7 +84,7 @@ interface SuspectedTarget {
 interface Dependencies extends Pick<RecorderContext, 'world' | 'telemetry' | 'stopping'> {
   readonly endpoints: EndpointSeries;
   readonly traffic: RecentTraffic;
-  readonly gather: () => Evidence;
+  readonly collectEvidence: () => Evidence;
   readonly store: (record: OutageRecord) => void;
 }
 
@@ -112,20 +112,20 @@ export class OutageWatch {
 
   load({ target, told }: OutageRecord): void {
     if (told === undefined) this.#suspects.delete(subjectOf(target));
-    else this.doubt(target, this.#nowMs()).told = told;
+    else this.scheduleCheck(target, this.#nowMs()).told = told;
   }
 
   /** Schedules an examination of the target, because of something that happened at `timeMs`. */
-  doubt(target: Target, timeMs: number): SuspectedTarget {
-    const dueMs = this.#nowMs() + tickMs;
+  scheduleCheck(target: Target, timeMs: number): SuspectedTarget {
+    const dueAtMs = this.#nowMs() + tickMs;
     const suspect = this.#suspects.get(subjectOf(target)) ?? {
       target,
-      doubtedMs: timeMs,
+      suspectedSinceMs: timeMs,
       newsMs: timeMs,
-      dueMs,
+      dueAtMs,
     };
     suspect.newsMs = Math.max(suspect.newsMs, timeMs);
-    suspect.dueMs = Math.min(suspect.dueMs, dueMs);
+    suspect.dueAtMs = Math.min(suspect.dueAtMs, dueAtMs);
     if (this.#suspects.size < suspectsMax) this.#suspects.set(subjectOf(target), suspect);
     this.#schedule(tickMs);
     return suspect;
@@ -140,13 +140,13 @@ export class OutageWatch {
     this.#ingresses.delete(subjectOf(target));
     if (backends.length > 0 && this.#ingresses.size < suspectsMax)
       this.#ingresses.set(subjectOf(target), { target, backends });
-    this.doubt(target, timeMs);
+    this.scheduleCheck(target, timeMs);
   }
 
   /** Schedules an examination of a Service's Ingresses, or of all Ingresses. */
   checkIngressesSoon(timeMs: number, service?: string): void {
     for (const { target, backends } of this.#ingresses.values()) {
-      if (service === undefined || backends.includes(service)) this.doubt(target, timeMs);
+      if (service === undefined || backends.includes(service)) this.scheduleCheck(target, timeMs);
     }
   }
 
@@ -154,7 +154,7 @@ export class OutageWatch {
     for (const suspect of this.#awaitingSuccess) {
       if (!this.#servicesOf(suspect.target).includes(service)) continue;
       this.#awaitingSuccess.delete(suspect);
-      this.doubt(suspect.target, timeMs);
+      this.scheduleCheck(suspect.target, timeMs);
     }
   }
 
@@ -201,16 +201,16 @@ export class OutageWatch {
     if (isNew || isDeleted)
       for (const other of this.#suspects.values())
         if (other.target.kind === 'Service' && other.target.namespace === target.namespace)
-          this.doubt(other.target, timeMs);
+          this.scheduleCheck(other.target, timeMs);
     const isFinished = ['Complete', 'Failed'].some((type) => conditionOf(workload, type)?.status === 'True');
     const isFine = isDeleted || isFinished || isComplete(workload);
     if (knownSuspect?.told === undefined && (isFine || isNew)) this.#suspects.delete(subjectOf(target));
     if (knownSuspect?.told === undefined && isFine) return;
-    const suspect = this.doubt(target, timeMs);
+    const suspect = this.scheduleCheck(target, timeMs);
     const bestProgress = isNew ? -1 : (suspect.rollout?.progress ?? -1);
     suspect.rollout = { generation, progress: Math.max(bestProgress, ready + updated), isOn: isRollingOut(workload) };
     if (ready + updated <= bestProgress || isFine) return;
-    suspect.dueMs = this.#nowMs() + stalledMs;
+    suspect.dueAtMs = this.#nowMs() + stalledMs;
     suspect.verdict = undefined;
   }
 
@@ -235,18 +235,18 @@ export class OutageWatch {
   /** Returns whether any examination finished. */
   async #round(nowMs: number): Promise<boolean> {
     const {
-      gather,
+      collectEvidence,
       stopping,
       telemetry: { log },
     } = this.#dependencies;
-    const due = [...this.#suspects.values()]
-      .filter(({ dueMs }) => dueMs <= nowMs)
-      .sort((a, b) => a.dueMs - b.dueMs);
-    const evidence = gather();
+    const dueSuspects = [...this.#suspects.values()]
+      .filter(({ dueAtMs }) => dueAtMs <= nowMs)
+      .sort((a, b) => a.dueAtMs - b.dueAtMs);
+    const evidence = collectEvidence();
     let hasExamined = false;
-    for (const suspect of due.slice(0, roundMax)) {
-      const isLate = nowMs - suspect.dueMs > lateMs;
-      suspect.dueMs = nowMs + Math.min(pauseMsMax, Math.max(2 * tickMs, (nowMs - suspect.newsMs) / 5));
+    for (const suspect of dueSuspects.slice(0, roundMax)) {
+      const isLate = nowMs - suspect.dueAtMs > lateMs;
+      suspect.dueAtMs = nowMs + Math.min(pauseMsMax, Math.max(2 * tickMs, (nowMs - suspect.newsMs) / 5));
       try {
         await this.#examine(suspect, evidence, isLate);
         hasExamined = true;
@@ -263,7 +263,7 @@ export class OutageWatch {
   }
 
   async #examine(suspect: SuspectedTarget, evidence: Evidence, isLate: boolean): Promise<void> {
-    const { target, doubtedMs, told } = suspect;
+    const { target, suspectedSinceMs, told } = suspect;
     const { nowMs } = evidence;
     const isService = target.kind === 'Service';
     const service = isService ? `${target.namespace}/${target.name}` : '';
@@ -274,17 +274,17 @@ export class OutageWatch {
     const points = this.#dependencies.endpoints.historyOf(service);
     const lostMs = points.length > 1 && points.at(-1)?.ready === 0 ? points.at(-1)?.timeMs : undefined;
     const traffic = isService ? await evidence.traffic(service) : this.#trafficOf(target);
-    if (firstFinding.isFault) suspect.faultMs = nowMs;
+    if (firstFinding.isFault) suspect.lastFaultAtMs = nowMs;
     const context = {
       target,
       nowMs,
-      doubtedMs,
+      suspectedSinceMs,
       lostMs,
       traffic,
       trafficSinceMs: this.#startedMs,
       predatesStart: (points[0]?.timeMs ?? nowMs) < this.#startedMs,
       isRollingOut: suspect.rollout?.isOn === true,
-      followsFault: (suspect.faultMs ?? 0) >= (lostMs ?? nowMs),
+      followsFault: (suspect.lastFaultAtMs ?? 0) >= (lostMs ?? nowMs),
     };
     const outages = namespace?.metadata.deletionTimestamp
       ? []
@@ -305,7 +305,7 @@ export class OutageWatch {
       confirmDelayMs[verdict === 'fine' ? 'recovery' : isService ? 'Service' : 'workload'];
     const cannotWait = isLate && outages.some((outage) => isEstablished(outage, context));
     if (nowMs < confirmedAtMs && !cannotWait) {
-      suspect.dueMs = Math.min(suspect.dueMs, confirmedAtMs);
+      suspect.dueAtMs = Math.min(suspect.dueAtMs, confirmedAtMs);
       return;
     }
     for (const outage of outages) await this.#reportOutage(suspect, outage, evidence);
@@ -330,9 +330,9 @@ export class OutageWatch {
       changes.length > 0 &&
       [...this.#suspects.values()].some(({ told }) => told?.causes.includes(causeKeyOf(outage)));
     const finding = isCauseReported ? { ...outage.finding, links: [] } : outage.finding;
-    for (const step of failingSteps({ ...outage, finding }, isExercise))
+    for (const step of createOutageSteps({ ...outage, finding }, isExercise))
       this.#dependencies.telemetry.tracer.recordStep(step);
-    const edited = [...changes, ...links.filter(({ kind }) => kind !== 'Pod' && kind !== 'ReplicaSet')].map(
+    const relatedObjects = [...changes, ...links.filter(({ kind }) => kind !== 'Pod' && kind !== 'ReplicaSet')].map(
       ({ kind, namespace, name }) => ({ kind, namespace, name }),
     );
     const { failures, succeededMs } = this.#trafficOf(suspect.target);
@@ -341,7 +341,7 @@ export class OutageWatch {
     suspect.told = {
       needsSuccess: suspect.told?.needsSuccess || (hasClients && outage.finding.symptom !== 'noPod'),
       causes: [...causes, causeKeyOf(outage)].slice(-roundMax),
-      objects: [...objects, ...edited].slice(-roundMax),
+      objects: [...objects, ...relatedObjects].slice(-roundMax),
       changedMs: Math.max(outage.sinceMs, ...changes.map(({ timeMs }) => timeMs)),
     };
     this.#dependencies.store({ timeMs: evidence.nowMs, target: suspect.target, told: suspect.told });

@@ -6,13 +6,13 @@ import type { RecorderContext } from '../recorder.js';
  * Tracks whether each component is up, down or unresponsive, based on the history service's connection to it.
  * The returned promise resolves when the service stops.
  */
-export function followReachability({ sources, isProxyInKernel }: RecorderContext): {
+export function trackReachability({ sources, isProxyInKernel }: RecorderContext): {
   current(): Reachability;
-  readonly ended: Promise<void>;
+  readonly done: Promise<void>;
 } {
   const states = new Map<string, Reachability['components'][number]['state']>();
-  const ended = sources.each(async ({ name, follow, over }) => {
-    const stop = follow((event) => {
+  const done = sources.runForEach(async ({ name, onConnectionChange, over }) => {
+    const stop = onConnectionChange((event) => {
       if (event === 'opened') states.set(name, 'up');
       else states.set(name, event === 'refused' || event === 'leaving' ? 'down' : 'unresponsive');
     });
@@ -27,5 +27,5 @@ export function followReachability({ sources, isProxyInKernel }: RecorderContext
     })),
     isProxyInKernel,
   });
-  return { current, ended };
+  return { current, done };
 }

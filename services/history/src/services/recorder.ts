@@ -14,7 +14,7 @@ import { ConnectionSeries } from './connection-series.js';
 import { type EndpointRecord, EndpointSeries } from './endpoint-series.js';
 import { FailedConnections } from './failed-connections.js';
 import {
-  followedKinds,
+  watchedKinds,
   type Measurements,
   noteConnections,
   noteDeniedQueries,
@@ -23,7 +23,7 @@ import {
 } from './news.js';
 import { ObjectFeed } from './object-feed.js';
 import { type OutageRecord, OutageWatch } from './outage-watch.js';
-import { followReachability } from './reachability.js';
+import { trackReachability } from './reachability.js';
 import { RecentTraffic } from './traffic.js';
 
 /** The API endpoint counts its connections under this name. */
@@ -61,7 +61,7 @@ export async function recordServices(
     noteEndpoints(measurements, record);
   });
   const failedConnections = new FailedConnections(context);
-  const reachability = followReachability(context);
+  const reachability = trackReachability(context);
   const past: RecordedEvidence = {
     edits: (scope) => findEdits(changes, scope, stopping, tracer.nowMs()),
     traffic: async (service) => traffic.get(service),
@@ -71,8 +71,8 @@ export async function recordServices(
     // Incident reports are shared with others, so they never quote logs.
     lastLogLine: async () => undefined,
   };
-  const gather = () => gatherEvidence(client, past, tracer.nowMs());
-  const watch = new OutageWatch({ ...context, endpoints, traffic, gather, store });
+  const collectEvidence = () => gatherEvidence(client, past, tracer.nowMs());
+  const watch = new OutageWatch({ ...context, endpoints, traffic, collectEvidence, store });
   const measurements: Measurements = { endpoints, traffic, watch };
   for await (const { body } of log.blocks())
     for (const record of parseLines<EndpointRecord | BackendRecord | OutageRecord>(body))
@@ -88,14 +88,14 @@ export async function recordServices(
         void failedConnections.list().then((list) => noteDeniedQueries(measurements, list, record.toMs));
     },
   );
-  const feed = new ObjectFeed(context, client, followedKinds, (sighting) => {
+  const feed = new ObjectFeed(context, client, watchedKinds, (sighting) => {
     context.sockets.directory.note(sighting);
     const { object, timeMs, isDeleted } = sighting;
     if (is('EndpointSlice', object)) backends.noteSlice(object, timeMs, isDeleted);
     noteObject(measurements, sighting);
   });
-  changes.follow((found) => feed.take(found));
-  const feeding = feed.run();
+  changes.onChange((found) => feed.take(found));
+  const feedDone = feed.run();
   return {
     lanes: { connections },
     methods: {
@@ -105,7 +105,7 @@ export async function recordServices(
       },
       dependencies: ({ fields, reader }) => {
         reader.requireOperator('the connections of pods');
-        return failedConnections.dependencies(readString(fields, 'namespace') ?? '');
+        return failedConnections.listDependencies(readString(fields, 'namespace') ?? '');
       },
       reachability: async ({ reader }) => {
         reader.requireOperator('the states of components');
@@ -117,7 +117,7 @@ export async function recordServices(
       },
     },
     readServiceMeasurements: async (period) => measurementsIn(period, { endpoints, backends, connections }),
-    close: () => feeding.then(() => reachability.ended),
+    close: () => feedDone.then(() => reachability.done),
   };
 }
 

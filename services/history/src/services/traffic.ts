@@ -68,7 +68,7 @@ export class RecentTraffic {
     this.#entries.set(service, { ...entry, ports, failures: undefined, changedMs });
   }
 
-  forget(service: string): void {
+  delete(service: string): void {
     this.#entries.delete(service);
   }
 }

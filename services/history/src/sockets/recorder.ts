@@ -27,10 +27,10 @@ export async function recordSockets({ sockets }: RecorderContext): Promise<Recor
         const matchingPods = sockets.list(
           (key) => (!namespace || key.startsWith(`${namespace}/`)) && (!pod || `/${key}`.endsWith(`/${pod}`)),
         );
-        let entries = 0;
+        let entryCount = 0;
         const pods = matchingPods.filter(({ listening, flows }) => {
-          entries += 1 + listening.length + flows.length;
-          return entries <= entriesMax;
+          entryCount += 1 + listening.length + flows.length;
+          return entryCount <= entriesMax;
         });
         return { pods };
       },

@@ -5,7 +5,7 @@ import type { BlockHead } from './block.js';
 import { type LogLimits, SegmentLog } from './segment-log.js';
 
 /** The format of everything in the folder. README.md describes it. */
-const format = 1;
+const formatVersion = 1;
 /** The time within which batches that could not be written are sent again. */
 const catchUpMs = 6_000;
 
@@ -19,11 +19,11 @@ export interface Part {
 
 function readManifest(manifestPath: string, data: Uint8Array): Record<string, unknown> {
   try {
-    return decodeDocument(manifestPath, data, format);
+    return decodeDocument(manifestPath, data, formatVersion);
   } catch (error) {
     if (!(error instanceof DamagedDocumentError)) throw error;
     throw new Error(
-      `${manifestPath} is damaged (${error.message}); if you delete it, the history is read as format ${format}`,
+      `${manifestPath} is damaged (${error.message}); if you delete it, the history is read as format ${formatVersion}`,
       { cause: error },
     );
   }
@@ -64,7 +64,7 @@ export class DataFolder {
       const isNew = !(await disk.exists(`${path}/steps`));
       await disk.writeFileAtomic(
         manifestPath,
-        encodeDocument(format, isNew ? { createdMs: world.clock.nowMs() } : {}),
+        encodeDocument(formatVersion, isNew ? { createdMs: world.clock.nowMs() } : {}),
       );
     }
     const { createdMs } = readManifest(manifestPath, await disk.readFile(manifestPath));

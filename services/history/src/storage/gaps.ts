@@ -13,12 +13,12 @@ const resultsMax = 200;
  */
 export class Gaps {
   readonly #log: SegmentLog;
-  readonly #dropped: Counter;
+  readonly #droppedCounter: Counter;
 
   private constructor(log: SegmentLog, metrics: Metrics) {
     this.#log = log;
     const help = 'Number of records that components dropped before the records could be stored.';
-    this.#dropped = metrics.counter('kubelab_history_dropped_records_total', help, ['lane']);
+    this.#droppedCounter = metrics.counter('kubelab_history_dropped_records_total', help, ['lane']);
   }
 
   static async open(folder: DataFolder, metrics: Metrics): Promise<Gaps> {
@@ -28,7 +28,7 @@ export class Gaps {
   /** Rejects with DiskError. */
   async add(gap: Gap): Promise<void> {
     await this.#log.append({ fromMs: gap.timeMs, toMs: gap.timeMs }, Buffer.from(JSON.stringify(gap)));
-    this.#dropped.add({ lane: gap.lane }, gap.count);
+    this.#droppedCounter.add({ lane: gap.lane }, gap.count);
   }
 
   /** Returns the latest matching gaps of the period, oldest first. */

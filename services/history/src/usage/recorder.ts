@@ -38,14 +38,14 @@ function readSelection(fields: Query['fields']): Selection {
   const limit = readNumber(fields, 'limit', seriesMax) ?? limitDefault;
   if (limit < 1 || !Number.isInteger(limit))
     throw new WireError('invalidArgument', `'limit' must be a whole number from 1 to ${seriesMax}`);
-  const filter = (name: string) => readString(fields, name) || undefined;
-  const shared = { scope, limit, name: filter('name'), top: readChoice(fields, 'top', metricNames) ?? 'cpu' };
+  const readFilter = (name: string) => readString(fields, name) || undefined;
+  const shared = { scope, limit, name: readFilter('name'), top: readChoice(fields, 'top', metricNames) ?? 'cpu' };
   if (scope !== 'pods') return { ...shared, by: 'pod' };
   return {
     ...shared,
-    namespace: filter('namespace'),
-    workload: filter('workload'),
-    node: filter('node'),
+    namespace: readFilter('namespace'),
+    workload: readFilter('workload'),
+    node: readFilter('node'),
     by: readChoice(fields, 'by', podGroupings) ?? 'pod',
   };
 }

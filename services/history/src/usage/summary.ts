@@ -22,13 +22,13 @@ export class MergedSamples {
     this.firstMs = Math.min(this.firstMs, firstMs);
     this.lastMs = Math.max(this.lastMs, lastMs);
     this.samples += samples;
-    for (const { figure, valueIndex } of columns) {
+    for (const { figure: metricName, valueIndex } of columns) {
       const value = row[valueIndex];
       if (typeof value !== 'number') continue;
-      const { merge } = usageMetrics[figure];
+      const { merge } = usageMetrics[metricName];
       const amount = merge === 'mean' ? value * samples : value;
-      const accumulator = this.#metrics.get(figure);
-      if (accumulator === undefined) this.#metrics.set(figure, { value: amount, samples });
+      const accumulator = this.#metrics.get(metricName);
+      if (accumulator === undefined) this.#metrics.set(metricName, { value: amount, samples });
       else {
         accumulator.value = merge === 'max' ? Math.max(accumulator.value, amount) : accumulator.value + amount;
         accumulator.samples += samples;

@@ -59,15 +59,15 @@ export function* entriesOf({ timeMs, node, figures, rows, spans }: Table): Gener
   }
 }
 
-/** A block without tables gets the time `emptyMs`. */
-export function encodeTables(tables: readonly Table[], emptyMs: number): { head: UsageHead; body: Buffer } {
+/** A block without tables gets the time `fallbackTimeMs`. */
+export function encodeTables(tables: readonly Table[], fallbackTimeMs: number): { head: UsageHead; body: Buffer } {
   const parts = usageScopes.map((scope) => {
     const scopeTables = tables.filter((table) => table.scope === scope);
     const json = Buffer.from(scopeTables.length === 0 ? '' : JSON.stringify(scopeTables));
     return json.length < compressBytesMin ? json : deflateSync(json);
   });
-  let fromMs = tables.length === 0 ? emptyMs : Number.POSITIVE_INFINITY;
-  let toMs = tables.length === 0 ? emptyMs : 0;
+  let fromMs = tables.length === 0 ? fallbackTimeMs : Number.POSITIVE_INFINITY;
+  let toMs = tables.length === 0 ? fallbackTimeMs : 0;
   for (const { timeMs, spans = [single] } of tables)
     for (const [first, last] of spans) {
       fromMs = Math.min(fromMs, timeMs + first * sampleStepMs);

@@ -51,7 +51,7 @@ export function chainNameOf({ id }: ActivePodFault): string {
  * Returns the table (family inet) that drops the packets of partitions and marks those of delays. Its chains
  * run between DNAT and SNAT, so they see pod addresses in both directions. Pure.
  */
-export function faultTable(input: FaultTableInput): NftTable {
+export function buildFaultTable(input: FaultTableInput): NftTable {
   const { filters, delays, senders, ports, localPods, interfaces } = input;
   const sets = new Map<string, NftSet>();
   const chains = new Map<string, readonly string[]>();
@@ -97,7 +97,7 @@ export function faultTable(input: FaultTableInput): NftTable {
 }
 
 /** Returns the matches for packets from `from` to `to`, and for those on the way back. */
-function directions(fault: ActivePodFault, { ip, version }: Family): [forth: string, back: string] {
+function directionMatches(fault: ActivePodFault, { ip, version }: Family): [forth: string, back: string] {
   const [from, to] = [`@${chainNameOf(fault)}from${version}`, `@${chainNameOf(fault)}to${version}`];
   return [`${ip} saddr ${from} ${ip} daddr ${to}`, `${ip} saddr ${to} ${ip} daddr ${from}`];
 }
@@ -107,7 +107,7 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
   const podCidr = podCidrs.find((cidr) => cidr.includes(':') === (version === 6));
   if (podCidr === undefined) return [];
   if (fault.segment.blocks !== 'connections') return linkRules(fault, family, podCidr);
-  const [forward, reverse] = directions(fault, family);
+  const [forward, reverse] = directionMatches(fault, family);
   const blockedMatches = fault.segment.oneWay
     ? [
         `${forward} meta l4proto != tcp`,
@@ -138,7 +138,7 @@ function linkRules(fault: ActivePodFault, family: Family, podCidr: string): stri
     ...(lost > 0 ? [`${sample}counter drop`] : []),
     ...(reset ? ['tcp flags & psh != 0 counter reject with tcp reset'] : []),
   ];
-  const [forward, reverse] = directions(fault, family);
+  const [forward, reverse] = directionMatches(fault, family);
   // A packet between two pods that both sides of the fault select matches in both directions, so return after
   // the first match.
   return (fault.segment.oneWay ? [forward] : [forward, reverse]).flatMap((match) =>
@@ -149,7 +149,7 @@ function linkRules(fault: ActivePodFault, family: Family, podCidr: string): stri
 /** Only the node of the receiving pod delays a packet. */
 function delayRules(fault: ActivePodFault): string[] {
   return families.flatMap((family) =>
-    directions(fault, family)
+    directionMatches(fault, family)
       .slice(0, fault.segment.oneWay ? 1 : 2)
       .map((match) => `${family.ip} daddr @attached${family.version} ${match} goto delay`),
   );
@@ -178,7 +178,7 @@ function relayGuard({ device, relay }: RelayPorts): string[] {
  * Returns the table (family netdev) that hands packets from the relay to their pods. They are not routed
  * again, because they have already passed connection tracking, NetworkPolicies and NAT. Pure.
  */
-export function deliveryTable(device: string, interfaces: ReadonlyMap<string, number>): NftTable {
+export function buildDeliveryTable(device: string, interfaces: ReadonlyMap<string, number>): NftTable {
   const sets = new Map<string, NftSet>();
   for (const { version, type } of families) {
     const ofFamily = [...interfaces].filter(([address]) => isIP(address) === version);

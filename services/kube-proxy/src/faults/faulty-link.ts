@@ -18,11 +18,11 @@ export interface LinkDependencies {
   readonly faults: () => readonly ActivePodFault[];
   readonly isPod: (address: string) => boolean;
   readonly owners: Pick<SocketOwners, 'podAddress'>;
-  readonly datagrams: LateDatagrams;
+  readonly delayQueue: LateDatagrams;
   /** Called when the faults or their pods have changed. */
   readonly waiters: Set<() => void>;
   /** Called once for each fault that hits the connection. */
-  readonly hit: (fault: ActivePodFault, connection: ProxiedConnection) => void;
+  readonly onHit: (fault: ActivePodFault, connection: ProxiedConnection) => void;
 }
 
 /** Applies injected pod network faults (partitions, delays, loss and resets) to one proxied connection. */
@@ -30,7 +30,7 @@ export class FaultyLink implements Link {
   readonly #dependencies: LinkDependencies;
   readonly #connection: ProxiedConnection;
   readonly #openedMs: number;
-  readonly #hitBy = new WeakSet<ActivePodFault>();
+  readonly #countedFaults = new WeakSet<ActivePodFault>();
   #clientAddress: string | undefined;
   /** The latest result of #unknownClientWaitMs(). */
   #unknownMs = 0;
@@ -47,17 +47,17 @@ export class FaultyLink implements Link {
 
   delayMs(direction: TrafficDirection): number {
     this.#unknownMs = this.#unknownClientWaitMs();
-    const faults = this.#faultsOf(direction);
+    const faults = this.#matchFaults(direction);
     if (this.#unknownMs > 0 || faults.some(({ isBlocking }) => isBlocking)) return Number.POSITIVE_INFINITY;
     return faults.reduce((sum, { segment }) => sum + segment.delayMs, 0);
   }
 
   isClear(direction: TrafficDirection): boolean {
-    return this.delayMs(direction) === 0 && this.#faultsOf(direction).length === 0;
+    return this.delayMs(direction) === 0 && this.#matchFaults(direction).length === 0;
   }
 
-  hold(direction: TrafficDirection, bytes: number): () => number {
-    const holds = this.#faultsOf(direction)
+  scheduleChunk(direction: TrafficDirection, bytes: number): () => number {
+    const holds = this.#matchFaults(direction)
       .filter(({ isBlocking }) => !isBlocking)
       .map((fault) => ({
         fault,
@@ -72,18 +72,18 @@ export class FaultyLink implements Link {
   }
 
   resets(direction: TrafficDirection): boolean {
-    const faults = this.#faultsOf(direction);
+    const faults = this.#matchFaults(direction);
     return faults.some(({ segment }) => segment.reset) && !faults.some(({ isBlocking }) => isBlocking);
   }
 
   forwardDatagram(direction: TrafficDirection, bytes: number, send: () => void): boolean {
-    const { world, datagrams } = this.#dependencies;
-    const faults = this.#faultsOf(direction);
+    const { world, delayQueue } = this.#dependencies;
+    const faults = this.#matchFaults(direction);
     if (faults.some(({ isBlocking }) => isBlocking)) return false;
     if (faults.some(({ segment: { lossRate } }) => lossRate > 0 && world.random.next() < lossRate))
       return true;
     if (faults.length === 0) send();
-    else datagrams.add(faults, this.#transfer(direction, bytes), send);
+    else delayQueue.add(faults, this.#transfer(direction, bytes), send);
     return true;
   }
 
@@ -106,11 +106,11 @@ export class FaultyLink implements Link {
   }
 
   /** Returns the faults in this direction, and counts their hits. */
-  #faultsOf(direction: TrafficDirection): ActivePodFault[] {
+  #matchFaults(direction: TrafficDirection): ActivePodFault[] {
     const matchingFaults = this.#dependencies.faults().filter((fault) => this.#isAffected(fault, direction));
-    for (const fault of matchingFaults.filter((candidate) => !this.#hitBy.has(candidate))) {
-      this.#hitBy.add(fault);
-      this.#dependencies.hit(fault, this.#connection);
+    for (const fault of matchingFaults.filter((candidate) => !this.#countedFaults.has(candidate))) {
+      this.#countedFaults.add(fault);
+      this.#dependencies.onHit(fault, this.#connection);
     }
     return matchingFaults;
   }

@@ -3,7 +3,7 @@ import type { World } from '@kubelab/world';
 import { networkCommand } from '../nftables/command.js';
 import { type RemovalWatcher, TableWriter } from '../nftables/table-writer.js';
 import { DelayDevice } from './delay-device.js';
-import { chainNameOf, deliveryTable, faultTable, slotMask } from './fault-tables.js';
+import { chainNameOf, buildDeliveryTable, buildFaultTable, slotMask } from './fault-tables.js';
 import type { LateDatagrams } from './late-datagrams.js';
 import { openPacketRelay, type PacketRelay } from './packet-relay.adapter.js';
 import type { ActivePodFault } from './selected-pods.js';
@@ -12,7 +12,7 @@ export interface PacketFaultsOptions extends RemovalWatcher {
   readonly world: World;
   readonly log: Logger;
   readonly podCidrs: readonly string[];
-  readonly datagrams: LateDatagrams;
+  readonly delayQueue: LateDatagrams;
 }
 
 /**
@@ -29,12 +29,12 @@ export class PacketFaults {
   readonly #options: PacketFaultsOptions;
   readonly #device: DelayDevice;
   readonly #table: TableWriter;
-  readonly #delivery: TableWriter;
-  #delays: readonly ActivePodFault[] = [];
+  readonly #deliveryTable: TableWriter;
+  #delayFaults: readonly ActivePodFault[] = [];
   /** Pod addresses by the slot number in their packets' marks. */
   readonly #senders = new Map<number, string>();
   /** The kernel's drop counters as last read. */
-  readonly #dropped = new WeakMap<ActivePodFault, number>();
+  readonly #dropCounts = new WeakMap<ActivePodFault, number>();
   #relay: PacketRelay | undefined;
   /** True at first, because a kube-proxy that was killed leaves its VXLAN device behind. */
   #mayHaveDevice = true;
@@ -46,19 +46,19 @@ export class PacketFaults {
     this.#options = options;
     this.#device = new DelayDevice(world, podCidrs);
     this.#table = new TableWriter(world, `inet ${this.#device.name}`, options);
-    this.#delivery = new TableWriter(world, `netdev ${this.#device.name}`, options);
+    this.#deliveryTable = new TableWriter(world, `netdev ${this.#device.name}`, options);
   }
 
   /** Makes the kernel apply exactly these faults, and updates their hit counts. Calls must not overlap. */
   async apply(faults: readonly ActivePodFault[], localPods: readonly string[]): Promise<void> {
     const filters = faults.filter(({ filtersPackets }) => filtersPackets);
     const delays = faults.filter(({ holdsPackets }) => holdsPackets);
-    this.#delays = delays;
+    this.#delayFaults = delays;
     const senders = this.#assignSlots(delays.flatMap(({ from, to }) => [...from.addresses, ...to.addresses]));
     const interfaces = delays.length === 0 ? new Map<string, number>() : await this.#prepareDetour();
     const { podCidrs } = this.#options;
     const input = { filters, delays, senders, ports: this.#relay?.ports, podCidrs, localPods, interfaces };
-    await this.#table.write(faults.length === 0 ? undefined : faultTable(input));
+    await this.#table.write(faults.length === 0 ? undefined : buildFaultTable(input));
     if (delays.length === 0) await this.#removeDetour();
     if (filters.length > 0) await this.#countDrops(filters);
   }
@@ -83,7 +83,7 @@ export class PacketFaults {
     try {
       if (this.#relay === undefined || this.delayError !== undefined) await this.#createRelay();
       const interfaces = await this.#device.podInterfaces();
-      await this.#delivery.write(deliveryTable(this.#device.name, interfaces));
+      await this.#deliveryTable.write(buildDeliveryTable(this.#device.name, interfaces));
       this.delayError = undefined;
       return interfaces;
     } catch (error) {
@@ -93,13 +93,13 @@ export class PacketFaults {
   }
 
   async #createRelay(): Promise<void> {
-    const { log, datagrams } = this.#options;
+    const { log, delayQueue } = this.#options;
     await this.#removeDetour();
     this.#relay = await openPacketRelay(log, (packet, send) => {
       const transfer = { ...packet, source: this.#senders.get(packet.slot) ?? packet.source };
-      const faults = this.#delays.filter((fault) => !fault.isHealed && fault.affects(transfer));
+      const faults = this.#delayFaults.filter((fault) => !fault.isHealed && fault.affects(transfer));
       for (const fault of faults) fault.hits += 1;
-      datagrams.add(faults, transfer, send);
+      delayQueue.add(faults, transfer, send);
     });
     this.#mayHaveDevice = true;
     await this.#device.create(this.#relay.ports);
@@ -109,7 +109,7 @@ export class PacketFaults {
     this.#relay?.close();
     this.#relay = undefined;
     if (this.#mayHaveDevice && (await this.#device.exists()))
-      await this.#delivery.write(undefined).finally(() => this.#device.remove());
+      await this.#deliveryTable.write(undefined).finally(() => this.#device.remove());
     this.#mayHaveDevice = false;
   }
 
@@ -118,13 +118,13 @@ export class PacketFaults {
     const chains = (await networkCommand(this.#options.world, 'nft', args)).split('\tchain ');
     for (const fault of filters) {
       const rules = chains.find((text) => text.startsWith(chainNameOf(fault))) ?? '';
-      const dropped = [...rules.matchAll(/counter packets (\d+)/g)].reduce(
+      const dropCount = [...rules.matchAll(/counter packets (\d+)/g)].reduce(
         (sum, [, count]) => sum + Number(count),
         0,
       );
       // The counters are reset when the whole table is rewritten.
-      fault.hits += Math.max(0, dropped - (this.#dropped.get(fault) ?? 0));
-      this.#dropped.set(fault, dropped);
+      fault.hits += Math.max(0, dropCount - (this.#dropCounts.get(fault) ?? 0));
+      this.#dropCounts.set(fault, dropCount);
     }
   }
 }

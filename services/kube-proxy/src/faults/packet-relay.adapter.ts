@@ -28,12 +28,12 @@ export interface PacketRelay {
 }
 
 /**
- * Opens the UDP relay for injected network delays. It passes each packet from the VXLAN device to `hold`, and
+ * Opens the UDP relay for injected network delays. It passes each packet from the VXLAN device to `onPacket`, and
  * returns the packet to the device when that callback calls `send`.
  */
 export async function openPacketRelay(
   log: Logger,
-  hold: (packet: Transfer & { readonly slot: number }, send: () => void) => void,
+  onPacket: (packet: Transfer & { readonly slot: number }, send: () => void) => void,
 ): Promise<PacketRelay> {
   // Finds a free port for the device. The relay binds its port on all addresses, so that no other program can
   // send from it.
@@ -48,7 +48,7 @@ export async function openPacketRelay(
     data.writeUInt32BE(plainFlags);
     // Change the source MAC address, because the device drops frames that come from its own address.
     data.writeUInt8(data.readUInt8(sourceMacEnd) ^ 1, sourceMacEnd);
-    hold(
+    onPacket(
       { slot, ...transferOf(data.subarray(ipOffset)) },
       () => isClosed || socket.send(data, device, loopback),
     );

@@ -24,7 +24,7 @@ const resyncMs = 2_000;
  */
 const podListTimeoutMs = 10_000;
 
-type PodSource = Pick<Informer<Pod>, 'start' | 'stop' | 'list' | 'handle' | 'synced' | 'whenSynced'>;
+type PodSource = Pick<Informer<Pod>, 'start' | 'stop' | 'list' | 'addHandlers' | 'synced' | 'whenSynced'>;
 
 export interface PodFaultsOptions {
   readonly world: World;
@@ -32,9 +32,9 @@ export interface PodFaultsOptions {
   readonly nodeName: string;
   readonly proxyMode?: 'userspace' | 'nftables' | undefined;
   /** Contains the object of this node. */
-  readonly nodes: Pick<Informer<Node>, 'get' | 'handle'>;
+  readonly nodes: Pick<Informer<Node>, 'get' | 'addHandlers'>;
   /** Returns a new informer for all pods. It only runs while there are faults. */
-  readonly followPods: () => PodSource;
+  readonly createPodInformer: () => PodSource;
   readonly watch: TableWatch | undefined;
   /** True if connections to a pod's own address use `openLink` too, as on a simulated node. */
   readonly seesAllConnections?: boolean;
@@ -57,7 +57,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   /** Blocking faults come first, so that the kernel sends no reset across a partition. */
   #faults: readonly ActivePodFault[] = [];
   /** The faults that set() manages. Faults from add() are managed through their handles. */
-  #desired: readonly ActivePodFault[] = [];
+  #desiredFaults: readonly ActivePodFault[] = [];
   #pods: PodSource | undefined;
   #podAddresses: ReadonlySet<string> = new Set();
   #localAddresses: readonly string[] = [];
@@ -80,12 +80,12 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       faults: () => this.#faults,
       isPod: (address) => this.#podAddresses.has(address),
       owners: new SocketOwners(world.clock),
-      datagrams: new LateDatagrams(world),
+      delayQueue: new LateDatagrams(world),
       waiters: new Set(),
-      hit: (activeFault, connection) => this.#recordHit(activeFault, connection),
+      onHit: (activeFault, connection) => this.#recordHit(activeFault, connection),
     };
     // The first sync also removes the rules of a kube-proxy that was killed.
-    nodes.handle({
+    nodes.addHandlers({
       changed: (node) => void (this.#packets === undefined && hasPodNetworks(node) && this.#scheduleSync()),
     });
   }
@@ -104,18 +104,18 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   }
 
   set(faults: readonly DesiredFault<PodNetworkFault>[]): Promise<void> {
-    const previousFaults = this.#desired;
-    this.#desired = faults.map(
+    const previousFaults = this.#desiredFaults;
+    this.#desiredFaults = faults.map(
       (desired) => previousFaults.find(({ id }) => id === desired.id) ?? new ActivePodFault(desired),
     );
     return this.#applyChange({
-      added: this.#desired.filter((activeFault) => !previousFaults.includes(activeFault)),
-      healed: previousFaults.filter((activeFault) => !this.#desired.includes(activeFault)),
+      added: this.#desiredFaults.filter((activeFault) => !previousFaults.includes(activeFault)),
+      healed: previousFaults.filter((activeFault) => !this.#desiredFaults.includes(activeFault)),
     });
   }
 
   list(): readonly FaultActivity[] {
-    return this.#desired.map((activeFault) => this.#handleOf(activeFault));
+    return this.#desiredFaults.map((activeFault) => this.#handleOf(activeFault));
   }
 
   service(): WireService {
@@ -139,7 +139,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     if (this.#isStopped || added.length + healed.length === 0) return this.#changeApplied;
     for (const activeFault of healed) {
       activeFault.isHealed = true;
-      this.#links.datagrams.release(activeFault);
+      this.#links.delayQueue.release(activeFault);
     }
     const faults = [...this.#faults, ...added].filter(({ isHealed }) => !isHealed);
     this.#faults = faults.sort((a, b) => Number(b.isBlocking) - Number(a.isBlocking));
@@ -154,8 +154,8 @@ export class PodFaults implements FaultList<PodNetworkFault> {
 
   #whenPodsKnown(): Promise<void> {
     if (this.#pods === undefined) {
-      this.#pods = this.#options.followPods();
-      this.#pods.handle({
+      this.#pods = this.#options.createPodInformer();
+      this.#pods.addHandlers({
         changed: (pod, old) =>
           void (relevantFields(pod) !== (old && relevantFields(old)) && this.#scheduleSync()),
         deleted: () => this.#scheduleSync(),
@@ -202,13 +202,13 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     const { log } = telemetry;
     const node = nodes.get(nodeName);
     const podCidrs = podCidrsOf(node);
-    const { datagrams } = this.#links;
+    const { delayQueue } = this.#links;
     if (hasPodNetworks(node) && podCidrs.length > 0)
       this.#packets ??= new PacketFaults({
         world,
         log,
         podCidrs,
-        datagrams,
+        delayQueue,
         watch,
         lost: () => this.#scheduleSync(),
       });

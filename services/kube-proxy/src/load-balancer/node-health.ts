@@ -26,9 +26,9 @@ export class NodeHealth implements BackendHealth {
     this.#ports = ports;
   }
 
-  follow(nodes: readonly TargetNode[]): void {
+  setNodes(nodes: readonly TargetNode[]): void {
     this.#nodes = nodes;
-    this.#checks.follow(
+    this.#checks.setTargets(
       nodes.flatMap(({ name, host }) => [
         { name, address: { host, port: this.#ports.kubelet } },
         { name: proxyCheckName(name), address: { host, port: this.#ports.proxy } },
@@ -46,13 +46,13 @@ export class NodeHealth implements BackendHealth {
     // If no node responds, the checks themselves may be broken, for example by an expired certificate, so
     // keep all backends.
     if (this.#nodes.every(proxyIs('down'))) return listener;
-    const healthy = listener.backends.filter(proxyIs('well'));
+    const healthyBackends = listener.backends.filter(proxyIs('well'));
     const preferred = (listener.preferred?.backends ?? [])
       .filter(proxyIs('well'))
       .filter(({ name }) => checks.healthOf(name) === 'well');
     return {
       ...listener,
-      backends: healthy.length > 0 ? healthy : listener.backends.filter(proxyIs('slow')),
+      backends: healthyBackends.length > 0 ? healthyBackends : listener.backends.filter(proxyIs('slow')),
       preferred: { backends: preferred },
     };
   }

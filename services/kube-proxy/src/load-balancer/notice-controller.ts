@@ -14,7 +14,7 @@ export function noticeController(published: PublishedPorts): ControllerOf<Contro
     eventSource: 'load-balancer',
     start: ({ client, events, informer }, queue) => {
       const services = informer<Service>(serviceKind);
-      services.handle({ changed: (service, _old, trace) => queue.add(keyOf(service), trace) });
+      services.addHandlers({ changed: (service, _old, trace) => queue.add(keyOf(service), trace) });
       return async (key, callOptions) => {
         const service = services.get(key);
         if (service === undefined) return undefined;

@@ -66,7 +66,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
   let isReady = false;
   const listeners = listenerController(config.nodeNames, (objects) => {
-    health.follow(objects.nodes);
+    health.setNodes(objects.nodes);
     proxy.apply(buildBalancerListeners({ published, host, ...objects }));
     isReady = true;
   });
@@ -101,7 +101,7 @@ function listenerController(
       const services = informer<Service>(serviceKind);
       const slices = informer<EndpointSlice>(endpointSliceKind);
       for (const source of [services, slices])
-        source.handle({ changed: scheduleSync, deleted: scheduleSync });
+        source.addHandlers({ changed: scheduleSync, deleted: scheduleSync });
       const allNodes = new ClusterNodes({ world, log, client, onChange: scheduleSync });
       stopping.addEventListener('abort', () => allNodes.stop(), { once: true });
       stopping.addEventListener('abort', onChange(nodeNames, scheduleSync), { once: true });

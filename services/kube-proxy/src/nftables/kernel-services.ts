@@ -129,8 +129,8 @@ export class KernelServices {
       const family = this.#options.table.startsWith('ip6 ') ? 'ipv6' : 'ipv4';
       const entries = await this.#runConntrack(['-L', '-f', family, '-p', 'udp']);
       for (const { host, port, endpoint } of staleFlows(entries, udp)) {
-        const destination = ['--orig-dst', host, '--orig-port-dst', String(port)];
-        await this.#runConntrack(['-D', '-f', family, '-p', 'udp', ...destination, '--reply-src', endpoint]);
+        const destinationArgs = ['--orig-dst', host, '--orig-port-dst', String(port)];
+        await this.#runConntrack(['-D', '-f', family, '-p', 'udp', ...destinationArgs, '--reply-src', endpoint]);
       }
     } catch (error) {
       this.#options.log.info(

@@ -148,7 +148,7 @@ export function serviceTable(input: ServiceTableInput): NftTable {
       const verdict = serving.length > 0 ? 'drop' : 'goto reject-chain';
       (isWildcard ? maps.emptyNodePorts : maps.emptyServices).set(key, verdict);
     }
-    const firewall = firewallChain(parts, listener);
+    const firewall = addFirewallChain(parts, listener);
     if (firewall !== undefined) maps.firewall.set(key, `goto ${firewall}`);
   }
   const map = (type: string, elements: ReadonlyMap<string, string>): NftSet => ({ type, elements });
@@ -229,7 +229,7 @@ function serviceChain(parts: TableParts, listener: DesiredListener): string | un
 }
 
 function addLoadBalancingChain(parts: TableParts, listener: DesiredListener, backends: readonly Backend[]): string {
-  const endpoints = backends.map((backend) => endpointChain(parts, listener, backend));
+  const endpoints = backends.map((backend) => addEndpointChain(parts, listener, backend));
   const affinityRules = endpoints.flatMap(({ chain, affinitySet }) =>
     affinitySet === undefined ? [] : [`${parts.family.ip} saddr @${affinitySet} goto ${chain}`],
   );
@@ -240,7 +240,7 @@ function addLoadBalancingChain(parts: TableParts, listener: DesiredListener, bac
   ]);
 }
 
-function endpointChain(
+function addEndpointChain(
   parts: TableParts,
   listener: DesiredListener,
   backend: Backend,
@@ -280,7 +280,7 @@ function masqueradeMatches(
   return [`${ip} saddr != @own-pods `];
 }
 
-function firewallChain(parts: TableParts, listener: DesiredListener): string | undefined {
+function addFirewallChain(parts: TableParts, listener: DesiredListener): string | undefined {
   const { sourceRanges } = listener;
   if (sourceRanges === undefined) return undefined;
   const nodeAddress = parseIp(parts.input.nodeIp);

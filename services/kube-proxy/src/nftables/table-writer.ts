@@ -48,7 +48,7 @@ export class TableWriter {
 
   async #remove(): Promise<void> {
     if (this.#isAbsent) return;
-    this.#watcher?.watch?.forget(this.#table);
+    this.#watcher?.watch?.unwatch(this.#table);
     await this.#nft(`add table ${this.#table}\ndelete table ${this.#table}`);
     this.#appliedTable = undefined;
     this.#isAbsent = true;
@@ -62,7 +62,7 @@ export class TableWriter {
     this.#isAbsent = false;
     if (cleanUp !== '') await this.#nft(cleanUp);
     this.#appliedTable = desiredTable;
-    this.#watcher?.watch?.follow(this.#table, () => {
+    this.#watcher?.watch?.watch(this.#table, () => {
       this.#wasRemoved = true;
       this.#watcher?.lost();
     });

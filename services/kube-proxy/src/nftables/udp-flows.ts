@@ -12,16 +12,16 @@ export interface UdpFlows {
 
 /**
  * Returns the flows whose endpoint no longer serves its Service, and those that were there before the Service
- * had endpoints. The kernel would keep them as long as their clients send. `entries` is the output of
+ * had endpoints. The kernel would keep them as long as their clients send. `conntrackOutput` is the output of
  * `conntrack -L`. Pure.
  */
-export function staleFlows(entries: string, listeners: readonly DesiredListener[]): UdpFlows[] {
+export function staleFlows(conntrackOutput: string, listeners: readonly DesiredListener[]): UdpFlows[] {
   const serving = new Map<string, ReadonlySet<string>>();
   for (const { protocol, host, port, backends, serving: servingBackends = backends } of listeners)
     if (protocol === 'UDP')
       serving.set(`${isAnyAddress(host) ? '' : host}:${port}`, new Set(servingBackends.map(({ host: backendHost }) => backendHost)));
   const stale = new Map<string, UdpFlows>();
-  for (const line of entries.split('\n')) {
+  for (const line of conntrackOutput.split('\n')) {
     const flow = parseEntry(line);
     if (flow === undefined) continue;
     const { host, port, endpoint } = flow;

@@ -79,7 +79,7 @@ const nodeRules = ({ ip }: Family): readonly string[] => [
  * Translates NetworkPolicies to an nftables table. The table must give the same verdicts as `allowed` in
  * packages/network-policy.
  */
-export function filterTable(input: FilterInput): FilterTable {
+export function buildFilterTable(input: FilterInput): FilterTable {
   const { index, podCidr, nodes, isLocal, checksOtherNodes = false } = input;
   const family = families[podCidr.includes(':') ? 6 : 4];
   const sets = new Map<string, NftSet>();

@@ -26,8 +26,8 @@ export interface NodePoliciesOptions {
  * Enforces the NetworkPolicies on a node: for the proxy's connections, and for packets of the node's pods.
  */
 export class NodePolicies {
-  readonly #feed: PolicyFeed;
-  readonly #filter: PacketFilter;
+  readonly #policyFeed: PolicyFeed;
+  readonly #packetFilter: PacketFilter;
   /** Checks a proxied connection against the policies. */
   readonly permits: Permits;
   /** False until the initial list of policies has loaded. Until then, no connection should be accepted. */
@@ -37,22 +37,22 @@ export class NodePolicies {
     const { world, log, client, slices, nodes, localNode } = options;
     const { nodeName, proxyMode } = localNode;
     const hasOwnMachine = localNode.network === 'interface';
-    this.#feed = new PolicyFeed({
+    this.#policyFeed = new PolicyFeed({
       createCache: (kind) => new Informer(client, kind, { world, log }),
       slices,
-      followsNodes: true,
+      watchesNodes: true,
     });
-    this.#filter = new PacketFilter({
+    this.#packetFilter = new PacketFilter({
       ...options,
       nodeName,
-      policies: this.#feed,
+      policies: this.#policyFeed,
       checksOtherNodes: proxyMode === 'nftables' && hasOwnMachine,
     });
     const localIps = hasOwnMachine ? nodeHosts(localNode).internalIps : undefined;
     const owners = new SocketOwners(world.clock);
     const nodeIps = () => (hasPodNetworks(nodes.get(nodeName)) ? localIps : undefined);
     this.permits = (connection, trace) => {
-      const index = this.#feed.currentIndex();
+      const index = this.#policyFeed.currentIndex();
       const verdict = index && verdictOn(index, connection(), { owners, nodeIps: nodeIps() });
       if (trace !== undefined) trace.policy = verdictText(verdict);
       return verdict?.allowed ?? true;
@@ -61,17 +61,17 @@ export class NodePolicies {
 
   /** Starts the informers, and calls `onSynced` once they have synced. */
   start(onSynced: () => void): void {
-    this.#feed.start();
-    void this.#feed.whenSynced().then(() => {
+    this.#policyFeed.start();
+    void this.#policyFeed.whenSynced().then(() => {
       this.isSynced = true;
-      this.#filter.soon();
+      this.#packetFilter.soon();
       onSynced();
     });
   }
 
   stop(): void {
-    this.#feed.stop();
-    this.#filter.stop();
+    this.#policyFeed.stop();
+    this.#packetFilter.stop();
   }
 }
 

@@ -11,10 +11,10 @@ import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { NftTable } from '../nftables/table.js';
 import { TableWriter } from '../nftables/table-writer.js';
-import { filterTable } from './filter-table.js';
+import { buildFilterTable } from './filter-table.js';
 
 /** Changes within this time are applied together. */
-const delayMs = 20;
+const syncDelayMs = 20;
 /**
  * The next sync waits this many times as long as the last rule calculation took, to limit CPU use.
  */
@@ -25,7 +25,7 @@ export interface PacketFilterOptions {
   readonly world: World;
   readonly log: Logger;
   readonly policies: Pick<PolicyFeed, 'currentIndex' | 'synced' | 'nodes' | 'onChange'>;
-  readonly nodes: Pick<Informer<Node>, 'get' | 'handle'>;
+  readonly nodes: Pick<Informer<Node>, 'get' | 'addHandlers'>;
   readonly nodeName: string;
   readonly watch?: TableWatch | undefined;
   /** See FilterInput. */
@@ -50,11 +50,11 @@ export class PacketFilter {
   constructor(options: PacketFilterOptions) {
     this.#options = options;
     options.policies.onChange(() => this.soon());
-    options.nodes.handle({ changed: () => this.soon() });
+    options.nodes.addHandlers({ changed: () => this.soon() });
   }
 
   /** Schedules a sync of the rules. Call it after each change. */
-  soon(waitMs = Math.max(delayMs, this.#calculationMs * pauseFactor)): void {
+  soon(waitMs = Math.max(syncDelayMs, this.#calculationMs * pauseFactor)): void {
     if (this.#stopped) return;
     this.#timer ??= this.#options.world.timers.setTimeout(() => {
       this.#timer = undefined;
@@ -99,7 +99,7 @@ export class PacketFilter {
       .flatMap(({ status }) => (status?.addresses ?? []).map(({ address }) => address));
     const isLocal = (pod: Pod) => pod.spec?.nodeName === nodeName;
     const startedMs = world.clock.monotonicMs();
-    const rules = filterTable({ index, podCidr, nodes, isLocal, checksOtherNodes });
+    const rules = buildFilterTable({ index, podCidr, nodes, isLocal, checksOtherNodes });
     this.#calculationMs += world.clock.monotonicMs() - startedMs;
     return rules;
   }

@@ -89,7 +89,7 @@ export class SocketOwners {
     this.#searches += 1;
     if (this.#searches > searchesPerSecondMax) return undefined;
     const inode = yield* inodeOf(connection);
-    const pid = inode === undefined ? undefined : yield* this.#holderOf(`socket:[${inode}]`);
+    const pid = inode === undefined ? undefined : yield* this.#ownerPidOf(`socket:[${inode}]`);
     if (pid === undefined) return undefined;
     this.#recentPids = [pid, ...this.#recentPids.filter((recentPid) => recentPid !== pid)].slice(
       0,
@@ -100,17 +100,17 @@ export class SocketOwners {
     return variables.find((variable) => variable.startsWith('POD_IP='))?.slice('POD_IP='.length);
   }
 
-  *#holderOf(socket: string): Search {
-    const recent = yield* holderAmong(this.#recentPids, socket);
+  *#ownerPidOf(socket: string): Search {
+    const recent = yield* findOwnerPid(this.#recentPids, socket);
     if (recent !== undefined) return recent;
     const procEntries = yield ['folder', '/proc'];
     // The newest processes come first, because a command that was just started is the most likely client.
     const pids = procEntries.filter((name) => /^\d+$/.test(name)).sort((a, b) => Number(b) - Number(a));
-    return yield* holderAmong(pids, socket);
+    return yield* findOwnerPid(pids, socket);
   }
 }
 
-function* holderAmong(pids: readonly string[], socket: string): Search {
+function* findOwnerPid(pids: readonly string[], socket: string): Search {
   for (const pid of pids) {
     const descriptors = yield ['folder', `/proc/${pid}/fd`];
     for (let offset = 0; offset < descriptors.length; offset += linksMax) {

@@ -6,7 +6,7 @@ import type { DesiredListener } from '../rules/rules.js';
 /** Limit of clients with session affinity per listener. The least recently seen one is dropped. */
 const affinityClientsMax = 10_000;
 /** A backend that refused a connection is tried last for this long. */
-const downMs = 1_000;
+const failurePenaltyMs = 1_000;
 
 /**
  * Chooses the backend of a connection: round robin, but the client's previous backend comes first (session
@@ -78,7 +78,7 @@ export class Balancer {
   markFailed(backend: Backend, nowMs: number): void {
     if (this.#random !== undefined) return;
     for (const [key, untilMs] of this.#downUntilMs) if (untilMs <= nowMs) this.#downUntilMs.delete(key);
-    this.#downUntilMs.set(keyOf(backend), nowMs + downMs);
+    this.#downUntilMs.set(keyOf(backend), nowMs + failurePenaltyMs);
   }
 
   markConnected(listener: DesiredListener, client: string, backend: Backend, nowMs: number): void {

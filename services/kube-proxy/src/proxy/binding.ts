@@ -1,4 +1,4 @@
-import { failureOf, type Logger, type Tracer } from '@kubelab/telemetry';
+import { failureCauseOf, type Logger, type Tracer } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { Neighbours } from './neighbours.js';
 
@@ -27,13 +27,13 @@ export interface BindingOptions {
   /**
    * Called once if the process lacks permission to bind the port (EACCES). By default, the error is logged.
    */
-  readonly denied?: ((service: string) => void) | undefined;
+  readonly onDenied?: ((service: string) => void) | undefined;
 }
 
 /** Listens on one address. If it cannot be bound, tries again until it succeeds or the binding is closed. */
 export class Binding {
   /** Resolves after the first attempt to listen, whether or not it succeeded. */
-  readonly firstTry: Promise<void>;
+  readonly firstAttempt: Promise<void>;
   readonly #options: BindingOptions;
   readonly #unwatch: (() => void) | undefined;
   #retry: Timer | undefined;
@@ -50,7 +50,7 @@ export class Binding {
       this.#waitMs = firstRetryMs;
       void this.#tryListen();
     });
-    this.firstTry = this.#tryListen();
+    this.firstAttempt = this.#tryListen();
   }
 
   get isBound(): boolean {
@@ -86,7 +86,7 @@ export class Binding {
   #recordTakeover(): void {
     const { tracer, address, service } = this.#options;
     const text = `takes over ${address} of Service ${service}, which has become free`;
-    const causes = [{ ...failureOf('kube-proxy'), inferred: true } as const];
+    const causes = [{ ...failureCauseOf('kube-proxy'), inferred: true } as const];
     tracer?.recordStep({ kind: 'proxy.tookOver', subject: `address/${address}`, text, causes });
   }
 
@@ -105,11 +105,11 @@ export class Binding {
    * one node serves a shared address.
    */
   #reportError({ code = '', message }: NodeJS.ErrnoException): void {
-    const { log, address, service, denied } = this.#options;
+    const { log, address, service, onDenied } = this.#options;
     if (this.#loggedCode === code || code === 'EAGAIN') return;
     this.#loggedCode = code;
     const fields = { address, service, reason: message };
-    if (code === 'EACCES' && denied !== undefined) denied(service);
+    if (code === 'EACCES' && onDenied !== undefined) onDenied(service);
     else if (code === 'EADDRINUSE') log.info(fields, 'the address is in use; it is retried until it is free');
     else log.warn(fields, 'the address cannot be bound; it is retried');
   }

@@ -44,7 +44,7 @@ export class DataPlane {
   readonly #mirror: SilenceMirror;
   readonly #tcp: TcpProxy;
   readonly #udp: UdpProxy;
-  readonly #health: readonly HealthCheckServer[];
+  readonly #healthServers: readonly HealthCheckServer[];
   readonly #needsFallbackPorts = lowestAllowedPort() > 0;
 
   constructor({ healthHosts, meetingAddress, ...options }: DataPlaneOptions) {
@@ -58,7 +58,7 @@ export class DataPlane {
     const shared = { ...options, counter, neighbours: this.#neighbours };
     this.#tcp = new TcpProxy({ ...shared, mirror: this.#mirror, stalled: this.#stalls.add });
     this.#udp = new UdpProxy(shared);
-    this.#health = healthHosts.map((host) => new HealthCheckServer({ world, log: telemetry.log, host }));
+    this.#healthServers = healthHosts.map((host) => new HealthCheckServer({ world, log: telemetry.log, host }));
   }
 
   /**
@@ -78,7 +78,7 @@ export class DataPlane {
     healthChecks: readonly HealthCheck[],
     applyKernelRules?: () => Promise<void>,
   ): void {
-    for (const server of this.#health) server.apply(healthChecks);
+    for (const server of this.#healthServers) server.apply(healthChecks);
     this.#spans.rules(() => {
       const tcp = listeners.filter(({ protocol }) => protocol !== 'UDP');
       this.#tcp.apply(this.#needsFallbackPorts ? withFallbackPorts(tcp) : tcp);
@@ -97,7 +97,7 @@ export class DataPlane {
   }
 
   stop(): void {
-    for (const server of this.#health) server.stop();
+    for (const server of this.#healthServers) server.stop();
     this.#tcp.stop();
     this.#udp.stop();
     this.#mirror.stop();

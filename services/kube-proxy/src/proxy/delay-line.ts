@@ -5,7 +5,7 @@ import type { StreamReader, TcpStream } from './tcp-stream.js';
 const queuedBytesMax = 256 * 1024;
 const queuedChunksMax = 1_024;
 
-export interface DelayLineOptions extends Pick<StreamReader, 'ended' | 'onError'> {
+export interface DelayLineOptions extends Pick<StreamReader, 'onEnd' | 'onError'> {
   readonly link: Link;
   readonly way: TrafficDirection;
   readonly from: TcpStream;
@@ -21,7 +21,7 @@ export class DelayLine implements StreamReader {
   /** An entry without bytes marks the end of the stream. */
   readonly #queue: {
     readonly arrivedAtMs: number;
-    readonly holdMs?: () => number;
+    readonly extraDelayMs?: () => number;
     readonly bytes: Uint8Array | undefined;
   }[] = [];
   #queuedBytes = 0;
@@ -40,14 +40,14 @@ export class DelayLine implements StreamReader {
   onData(bytes: Uint8Array): void {
     const { link, way } = this.#options;
     if (this.#applyResetFault()) return;
-    const holdMs = link.hold(way, bytes.byteLength);
+    const extraDelayMs = link.scheduleChunk(way, bytes.byteLength);
     // Copy the bytes, because the stream reuses its buffer.
-    this.#queue.push({ arrivedAtMs: link.monotonicMs(), holdMs, bytes: Buffer.from(bytes) });
+    this.#queue.push({ arrivedAtMs: link.monotonicMs(), extraDelayMs, bytes: Buffer.from(bytes) });
     this.#queuedBytes += bytes.byteLength;
     this.#flush();
   }
 
-  ended(): void {
+  onEnd(): void {
     this.#isReadClosed = true;
     this.#queue.push({ arrivedAtMs: this.#options.link.monotonicMs(), bytes: undefined });
     this.#flush();
@@ -75,14 +75,14 @@ export class DelayLine implements StreamReader {
   }
 
   #flush(): void {
-    const { link, way, from, to, ended, onError } = this.#options;
+    const { link, way, from, to, onEnd, onError } = this.#options;
     this.#wait?.cancel();
     while (!this.#isClosed) {
       // A reset does not wait for a receiver that has stopped reading.
       const nextChunk = this.#isWriting ? undefined : this.#queue[0];
       const arrivedMs = nextChunk?.arrivedAtMs ?? this.#resetAtMs;
       if (arrivedMs === undefined) break;
-      const holdMs = nextChunk?.holdMs?.() ?? 0;
+      const holdMs = nextChunk?.extraDelayMs?.() ?? 0;
       const remainingMs = arrivedMs + holdMs + link.delayMs(way) - link.monotonicMs();
       if (remainingMs > 0) {
         this.#wait = link.wait(remainingMs, () => this.#flush());
@@ -95,7 +95,7 @@ export class DelayLine implements StreamReader {
       if (nextChunk === undefined) {
         this.close();
         onError();
-      } else if (nextChunk.bytes === undefined) ended();
+      } else if (nextChunk.bytes === undefined) onEnd();
       else this.#isWriting = !to.write(nextChunk.bytes, this.#onWritten);
     }
     const isFull = this.#queuedBytes >= queuedBytesMax || this.#queue.length >= queuedChunksMax;

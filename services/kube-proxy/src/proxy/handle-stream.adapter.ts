@@ -10,7 +10,7 @@ const endOfStream = -4_095;
 /** After these write errors, the connection is closed in both directions. */
 const resetErrors = new Set([-constants.errno.ECONNRESET, -constants.errno.EPIPE]);
 const noop = () => undefined;
-const noopReader: StreamReader = { onData: noop, ended: noop, onError: noop };
+const noopReader: StreamReader = { onData: noop, onEnd: noop, onError: noop };
 
 /**
  * A TcpStream that uses an internal Node.js TCP handle directly, which needs less CPU time than a
@@ -163,7 +163,7 @@ export class HandleStream implements TcpStream {
     if (bytesOrError === 0 || buffer === undefined) return undefined;
     if (bytesOrError < 0) {
       this.#isReadClosed = true;
-      if (bytesOrError === endOfStream && !this.#isReset) this.#reader.ended();
+      if (bytesOrError === endOfStream && !this.#isReset) this.#reader.onEnd();
       else this.#reader.onError();
       return undefined;
     }

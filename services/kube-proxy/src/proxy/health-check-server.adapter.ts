@@ -42,7 +42,7 @@ export class HealthCheckServer {
 
   /** Resolves when binding has been tried once for every port. */
   async settled(): Promise<void> {
-    await Promise.all([...this.#listeners.values()].map(({ binding }) => binding?.firstTry));
+    await Promise.all([...this.#listeners.values()].map(({ binding }) => binding?.firstAttempt));
   }
 
   stop(): void {

@@ -15,7 +15,7 @@ export interface Link {
    * Call this once for each chunk of TCP data. The returned function gives the milliseconds that jitter, loss
    * and bandwidth limits add to the chunk's delay, excluding faults that have been healed since.
    */
-  hold(way: TrafficDirection, bytes: number): () => number;
+  scheduleChunk(way: TrafficDirection, bytes: number): () => number;
   /** Whether data in this direction resets the connection. */
   resets(way: TrafficDirection): boolean;
   /** Calls `send` immediately, later or never. Returns false if a partition drops the datagram. */

@@ -36,9 +36,9 @@ export class LocalNeighbours implements Neighbours {
     return this.#server !== undefined;
   }
 
-  watch(freed: () => void): () => void {
-    this.#watchers.add(freed);
-    return () => this.#watchers.delete(freed);
+  watch(onAddressFreed: () => void): () => void {
+    this.#watchers.add(onAddressFreed);
+    return () => this.#watchers.delete(onAddressFreed);
   }
 
   notifyAddressFreed(): void {
@@ -95,8 +95,8 @@ export class LocalNeighbours implements Neighbours {
     });
   }
 
-  #relaySignal(except?: Socket): void {
-    for (const peer of this.#peers) if (peer !== except) peer.write(signal);
+  #relaySignal(sender?: Socket): void {
+    for (const peer of this.#peers) if (peer !== sender) peer.write(signal);
   }
 
   #notifyWatchers(): void {

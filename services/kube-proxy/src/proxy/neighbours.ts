@@ -4,10 +4,10 @@
  */
 export interface Neighbours {
   /**
-   * Calls `freed` when another kube-proxy has exited or no longer listens at an address. Notifications can be
+   * Calls `onAddressFreed` when another kube-proxy has exited or no longer listens at an address. Notifications can be
    * lost, so callers must also retry binding periodically. Returns a function that unsubscribes.
    */
-  watch(freed: () => void): () => void;
+  watch(onAddressFreed: () => void): () => void;
   /**
    * Notifies the other kube-proxies that this kube-proxy no longer listens at an address that they may want.
    */

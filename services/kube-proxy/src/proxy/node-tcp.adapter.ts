@@ -99,8 +99,8 @@ function loadNodeTcp(): NodeTcp | undefined {
 
 function loadBinding(name: string): Record<string, unknown> {
   try {
-    const get = propertiesOf(process).binding;
-    return typeof get === 'function' ? get(name) : {};
+    const getBinding = propertiesOf(process).binding;
+    return typeof getBinding === 'function' ? getBinding(name) : {};
   } catch {
     // Node.js throws for an unknown name, and if it was started with --permission.
     return {};

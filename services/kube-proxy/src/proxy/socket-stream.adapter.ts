@@ -33,8 +33,8 @@ export class SocketStream implements TcpStream {
     const socket = this.#socket;
     // The connection may have closed while it had no reader.
     if (socket.errored) queueMicrotask(() => reader.onError());
-    else if (socket.readableEnded) queueMicrotask(() => reader.ended());
-    socket.on('end', () => reader.ended());
+    else if (socket.readableEnded) queueMicrotask(() => reader.onEnd());
+    socket.on('end', () => reader.onEnd());
     socket.on('error', () => reader.onError());
     socket.on('data', (bytes) => reader.onData(bytes)).resume();
   }

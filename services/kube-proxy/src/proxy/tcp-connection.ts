@@ -76,9 +76,9 @@ export class TcpConnection implements MirroredConnection {
   #target: Backend | undefined;
   #backendStream: TcpStream | undefined;
   #timeout: Pick<Timer, 'cancel'> | undefined;
-  #describe: (() => ProxiedConnection) | undefined;
+  #describeConnection: (() => ProxiedConnection) | undefined;
   #link: Link | undefined;
-  #directions: readonly Pipe[] = [];
+  #pipes: readonly Pipe[] = [];
   #onResponse: ((hasResponse: boolean) => void) | undefined;
   /** Directions that have not closed. */
   #openDirections = 2;
@@ -103,7 +103,7 @@ export class TcpConnection implements MirroredConnection {
       return;
     }
     this.#target = target;
-    this.#describe = () => proxiedConnection(client, target);
+    this.#describeConnection = () => proxiedConnection(client, target);
     this.#link = undefined;
     const link = this.link();
     if (link === undefined) this.#connect(target);
@@ -112,7 +112,7 @@ export class TcpConnection implements MirroredConnection {
 
   /** Returns undefined until there are faults between pods. */
   link(): Link | undefined {
-    if (this.#describe !== undefined) this.#link ??= this.#options.openLink?.(this.#describe);
+    if (this.#describeConnection !== undefined) this.#link ??= this.#options.openLink?.(this.#describeConnection);
     return this.#link;
   }
 
@@ -163,21 +163,21 @@ export class TcpConnection implements MirroredConnection {
       this.#refusedBackends.push(target);
       this.dial();
     };
-    const expired = () => {
-      if (this.#options.waitsForBackend?.(this)) this.#timeout = timers.setTimeout(expired, connectTimeoutMs);
+    const onTimeout = () => {
+      if (this.#options.waitsForBackend?.(this)) this.#timeout = timers.setTimeout(onTimeout, connectTimeoutMs);
       else onConnectResult(false, 'timeout');
     };
-    this.#timeout = timers.setTimeout(expired, connectTimeoutMs);
+    this.#timeout = timers.setTimeout(onTimeout, connectTimeoutMs);
     const backend = connect(target, onConnectResult);
     this.#backendStream = backend;
-    if (this.trace?.isRecorded) this.trace.dialed(socketText(backend.localAddress()));
+    if (this.trace?.isRecorded) this.trace.recordDial(socketText(backend.localAddress()));
   }
 
   destroy(): void {
     this.#endResponseWait(false);
     this.trace?.end('reset', 'the proxy stopped serving this address');
     this.#timeout?.cancel();
-    for (const direction of this.#directions) direction.close();
+    for (const direction of this.#pipes) direction.close();
     this.#options.mirror?.delete(this);
     this.#client.close();
     this.#backendStream?.close();
@@ -202,7 +202,7 @@ export class TcpConnection implements MirroredConnection {
     this.#options.mirror?.add(this, backend);
     const toClient = new Pipe(this, { way: 'toClient', from: backend, to: client, onFirstBytes: responded });
     const toBackend = new Pipe(this, { way: 'toBackend', from: client, to: backend, onFirstBytes: requested });
-    this.#directions = [toClient, toBackend];
+    this.#pipes = [toClient, toBackend];
     this.#afterClientLookup(() => {
       backend.start(toClient);
       client.start(toBackend);
@@ -235,7 +235,7 @@ export class TcpConnection implements MirroredConnection {
     void search.then(proceed);
   }
 
-  ended(to: TcpStream): void {
+  forwardEnd(to: TcpStream): void {
     this.#endResponseWait(false);
     this.#openDirections -= 1;
     if (this.#openDirections === 0) this.trace?.end('ok');
@@ -288,19 +288,19 @@ class Pipe implements StreamReader {
       this.#onFirstBytes();
       this.#onFirstBytes = undefined;
     }
-    const delayLine = this.#delayLine();
+    const delayLine = this.#getDelayLine();
     if (delayLine !== undefined) delayLine.onData(bytes);
     else if (!this.#to.write(bytes, this.#written)) this.#from.pause();
   }
 
-  ended(): void {
-    const delayLine = this.#delayLine();
-    if (delayLine !== undefined) delayLine.ended();
-    else this.#connection.ended(this.#to);
+  onEnd(): void {
+    const delayLine = this.#getDelayLine();
+    if (delayLine !== undefined) delayLine.onEnd();
+    else this.#connection.forwardEnd(this.#to);
   }
 
   onError(): void {
-    const delayLine = this.#delayLine();
+    const delayLine = this.#getDelayLine();
     if (delayLine !== undefined) delayLine.onError();
     else this.#connection.forwardReset(this.#to);
   }
@@ -309,7 +309,7 @@ class Pipe implements StreamReader {
     this.#activeDelayLine?.close();
   }
 
-  #delayLine(): DelayLine | undefined {
+  #getDelayLine(): DelayLine | undefined {
     if (this.#activeDelayLine !== undefined) return this.#activeDelayLine;
     const link = this.#connection.link();
     if (link === undefined || link.isClear(this.#way)) return undefined;
@@ -318,7 +318,7 @@ class Pipe implements StreamReader {
       way: this.#way,
       from: this.#from,
       to: this.#to,
-      ended: () => this.#connection.ended(this.#to),
+      onEnd: () => this.#connection.forwardEnd(this.#to),
       onError: () => this.#connection.forwardReset(this.#to),
     });
     return this.#activeDelayLine;

@@ -77,7 +77,7 @@ export class TcpProxy {
   readonly #options: TcpProxyOptions;
   readonly #listeners = new Map<string, ProxyListener>();
   /** Removed listeners that still had connections at the latest apply(). */
-  #draining: ProxyListener[] = [];
+  #drainingListeners: ProxyListener[] = [];
   readonly #counts: ConnectionCounts;
 
   constructor(options: TcpProxyOptions) {
@@ -94,20 +94,20 @@ export class TcpProxy {
 
   /** Returns the local addresses that have open connections. */
   hostsInUse(): string[] {
-    return [...this.#listeners.values(), ...this.#draining]
+    return [...this.#listeners.values(), ...this.#drainingListeners]
       .filter(({ isInUse }) => isInUse)
       .map(({ host }) => host);
   }
 
-  apply(desired: readonly DesiredListener[]): void {
-    const desiredByKey = new Map(desired.map((listener) => [listener.key, listener]));
+  apply(desiredListeners: readonly DesiredListener[]): void {
+    const desiredByKey = new Map(desiredListeners.map((listener) => [listener.key, listener]));
     for (const [key, listener] of this.#listeners) {
       if (desiredByKey.has(key)) continue;
       this.#listeners.delete(key);
       listener.close(this.#options.drainMs);
-      this.#draining.push(listener);
+      this.#drainingListeners.push(listener);
     }
-    this.#draining = this.#draining.filter(({ isInUse }) => isInUse);
+    this.#drainingListeners = this.#drainingListeners.filter(({ isInUse }) => isInUse);
     for (const [key, spec] of desiredByKey) {
       const existing = this.#listeners.get(key);
       if (existing !== undefined) existing.update(spec);
@@ -117,11 +117,11 @@ export class TcpProxy {
 
   /** Resolves when binding has been tried once for every address. */
   async settled(): Promise<void> {
-    await Promise.all([...this.#listeners.values()].map((listener) => listener.firstTry()));
+    await Promise.all([...this.#listeners.values()].map((listener) => listener.firstAttempt()));
   }
 
   stop(): void {
-    for (const listener of [...this.#listeners.values(), ...this.#draining.splice(0)]) listener.close(0);
+    for (const listener of [...this.#listeners.values(), ...this.#drainingListeners.splice(0)]) listener.close(0);
     this.#listeners.clear();
   }
 }
@@ -185,8 +185,8 @@ class ProxyListener {
     return this.#connections.size > 0;
   }
 
-  async firstTry(): Promise<void> {
-    await this.#binding?.firstTry;
+  async firstAttempt(): Promise<void> {
+    await this.#binding?.firstAttempt;
   }
 
   update(spec: DesiredListener): void {
@@ -207,11 +207,11 @@ class ProxyListener {
   }
 
   #bind(): void {
-    const { world, telemetry, neighbours, denied } = this.#options;
+    const { world, telemetry, neighbours, denied: onDenied } = this.#options;
     const binding: Binding = new Binding({
       world,
       neighbours,
-      denied,
+      onDenied,
       log: telemetry.log,
       tracer: telemetry.tracer,
       address: this.key,

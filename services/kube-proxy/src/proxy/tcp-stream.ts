@@ -37,7 +37,7 @@ export interface StreamReader {
    */
   onData(bytes: Uint8Array): void;
   /** The peer has sent FIN, but can still receive. */
-  ended(): void;
+  onEnd(): void;
   /** The connection was reset or has failed. The stream has to be closed. */
   onError(): void;
 }

@@ -140,7 +140,7 @@ export class UdpFlow {
       if (this.#socket !== socket) return;
       this.#isConnected = true;
       const trace = this.#options.report?.trace;
-      if (trace?.isRecorded) trace.dialed(socketText(socket.address()));
+      if (trace?.isRecorded) trace.recordDial(socketText(socket.address()));
       for (const { data } of this.#pendingDatagrams) this.#transmit(data);
       this.#pendingDatagrams = this.#pendingDatagrams.filter(({ data }) => data.byteLength <= pendingDatagramBytesMax);
     });

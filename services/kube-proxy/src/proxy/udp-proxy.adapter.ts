@@ -59,13 +59,13 @@ export class UdpProxy {
   }
 
   /** Returns the number of open flows. */
-  flows(): number {
-    return [...this.#listeners.values()].reduce((sum, { flows }) => sum + flows, 0);
+  flowCount(): number {
+    return [...this.#listeners.values()].reduce((sum, { flowCount }) => sum + flowCount, 0);
   }
 
-  apply(desired: readonly DesiredListener[]): void {
-    const desiredKeys = new Set(desired.map(({ key }) => key));
-    const listenersWithBackends = new Map(desired.filter(isServed).map((listener) => [listener.key, listener]));
+  apply(desiredListeners: readonly DesiredListener[]): void {
+    const desiredKeys = new Set(desiredListeners.map(({ key }) => key));
+    const listenersWithBackends = new Map(desiredListeners.filter(isServed).map((listener) => [listener.key, listener]));
     for (const [key, listener] of this.#listeners) {
       if (listenersWithBackends.has(key)) continue;
       this.#listeners.delete(key);
@@ -81,7 +81,7 @@ export class UdpProxy {
 
   /** Resolves when binding has been tried once for every address. */
   async settled(): Promise<void> {
-    await Promise.all([...this.#listeners.values()].map(({ binding }) => binding.firstTry));
+    await Promise.all([...this.#listeners.values()].map(({ binding }) => binding.firstAttempt));
   }
 
   stop(): void {
@@ -105,11 +105,11 @@ class UdpListener {
     this.#balancer = new Balancer(options.world);
     this.#spec = spec;
     this.#options = options;
-    const { world, telemetry, neighbours, denied } = options;
+    const { world, telemetry, neighbours, denied: onDenied } = options;
     this.binding = new Binding({
       world,
       neighbours,
-      denied,
+      onDenied,
       log: telemetry.log,
       tracer: telemetry.tracer,
       address: spec.key,
@@ -118,8 +118,8 @@ class UdpListener {
     });
   }
 
-  get flows(): number {
-    return this.#server?.flows ?? 0;
+  get flowCount(): number {
+    return this.#server?.flowCount ?? 0;
   }
 
   update(spec: DesiredListener): void {

@@ -46,7 +46,7 @@ export class UdpServer {
   }
 
   /** The number of open flows. */
-  get flows(): number {
+  get flowCount(): number {
     return this.#flows.size;
   }
 

@@ -99,13 +99,13 @@ function backendsOf(candidates: readonly Candidate[]): Backend[] {
  * for this node or zone, returns all.
  */
 function filterByHints(readyCandidates: readonly Candidate[], { nodeName, zone }: NodeTopology): readonly Candidate[] {
-  const hintedFor = (kind: 'forNodes' | 'forZones', name: string | undefined) => {
+  const filterByHint = (kind: 'forNodes' | 'forZones', name: string | undefined) => {
     if (name === undefined || readyCandidates.some(({ endpoint }) => (endpoint.hints?.[kind] ?? []).length === 0))
       return [];
     return readyCandidates.filter(({ endpoint }) => endpoint.hints?.[kind]?.some((hint) => hint.name === name));
   };
-  const onNode = hintedFor('forNodes', nodeName);
-  const inZone = onNode.length > 0 ? onNode : hintedFor('forZones', zone);
+  const onNode = filterByHint('forNodes', nodeName);
+  const inZone = onNode.length > 0 ? onNode : filterByHint('forZones', zone);
   return inZone.length > 0 ? inZone : readyCandidates;
 }
 

@@ -102,11 +102,11 @@ async function findDataExtents(handle: FileHandle, sizeBytes: number): Promise<E
 
 /** Returns the number of bytes read, which is less than the buffer's length only at the end of the file. */
 async function readFully(handle: FileHandle, buffer: Buffer, position: number): Promise<number> {
-  let filled = 0;
-  while (filled < buffer.length) {
-    const { bytesRead } = await handle.read(buffer, filled, buffer.length - filled, position + filled);
+  let filledBytes = 0;
+  while (filledBytes < buffer.length) {
+    const { bytesRead } = await handle.read(buffer, filledBytes, buffer.length - filledBytes, position + filledBytes);
     if (bytesRead === 0) break;
-    filled += bytesRead;
+    filledBytes += bytesRead;
   }
-  return filled;
+  return filledBytes;
 }

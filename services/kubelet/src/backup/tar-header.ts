@@ -6,7 +6,7 @@ import type { Extent } from '@kubelab/registry';
  */
 export interface Header {
   readonly path: string;
-  readonly type: keyof typeof flags;
+  readonly type: keyof typeof typeFlags;
   readonly mode: number;
   readonly uid: number;
   readonly gid: number;
@@ -18,7 +18,7 @@ export interface Header {
 export const blockBytes = 512;
 const nameBytes = 100;
 const magics = { gnu: 'ustar  \0', pax: 'ustar\u000000' };
-const flags = {
+const typeFlags = {
   file: '0',
   link: '1',
   symlink: '2',
@@ -88,7 +88,7 @@ function encodeHeaderBlock(
   writeNumber(block, numericFields.size, sizeBytes);
   writeNumber(block, numericFields.mtime, Math.floor(mtimeSeconds));
   // The checksum field at offset 148 counts as spaces in the checksum. The type flag follows it.
-  block.write(`${' '.repeat(8)}${flags[type]}`, 148, 'latin1');
+  block.write(`${' '.repeat(8)}${typeFlags[type]}`, 148, 'latin1');
   block.write(target, 157, nameBytes, 'latin1');
   block.write(magic, 257, 'latin1');
   const sum = block.reduce((total, byte) => total + byte, 0);

@@ -17,7 +17,7 @@ const releaseWaitMs = 5_000;
  * Returns the pod UID and the guard's pipe for a CSI target path, or undefined if the path is not a pod's
  * link to a disk.
  */
-async function guardOf(targetPath: string): Promise<{ readonly uid: string; readonly pipe: string } | undefined> {
+async function locateGuard(targetPath: string): Promise<{ readonly uid: string; readonly pipe: string } | undefined> {
   const [, uid, volume] = /\/pods\/([^/]+)\/([^/]+)\/mount$/.exec(targetPath) ?? [];
   const device = await readlink(targetPath).catch(ignoring('ENOENT', 'EINVAL'));
   if (uid === undefined || device === undefined) return undefined;
@@ -26,7 +26,7 @@ async function guardOf(targetPath: string): Promise<{ readonly uid: string; read
 
 /** Starts the guard (assets/disk-guard.sh) of the pod with this target path, unless it is already running. */
 export async function ensureGuard(world: World, dataDirectory: string, targetPath: string): Promise<void> {
-  const guard = await guardOf(targetPath);
+  const guard = await locateGuard(targetPath);
   if (guard === undefined || (await writeToPipe(guard.pipe, ''))) return;
   await new Promise<void>((resolve, reject) => {
     const started = world.processes.spawn({
@@ -49,7 +49,7 @@ export async function ensureGuard(world: World, dataDirectory: string, targetPat
 
 /** Stops the guard of a pod that has terminated. Idempotent. */
 export async function releaseGuard({ clock, timers }: World, targetPath: string): Promise<void> {
-  const guard = await guardOf(targetPath);
+  const guard = await locateGuard(targetPath);
   if (guard === undefined) return;
   const deadlineMs = clock.monotonicMs() + releaseWaitMs;
   while ((await writeToPipe(guard.pipe, 'release\n')) && clock.monotonicMs() < deadlineMs)

@@ -17,7 +17,7 @@ interface DiskPluginOptions {
  * path is a link to the node's device, which needs no mount privileges. Runtimes make mounts read-only
  * themselves.
  */
-export function diskPlugin({ world, nodeName, dataDirectory, diskDirectory }: DiskPluginOptions): NodePlugin {
+export function createDiskPlugin({ world, nodeName, dataDirectory, diskDirectory }: DiskPluginOptions): NodePlugin {
   return {
     ...identityOf(diskDriver),
     getInfo: () => ({ type: 'CSIPlugin', name: diskDriver, supportedVersions: ['1.0.0'] }),
@@ -26,10 +26,10 @@ export function diskPlugin({ world, nodeName, dataDirectory, diskDirectory }: Di
     nodeGetCapabilities: () => ({}),
     nodePublishVolume: async ({ volumeId, targetPath, volumeCapability }) => {
       required({ volumeId, targetPath, volumeCapability });
-      const { data, device: deviceOn } = diskPaths(diskDirectory, volumeId);
+      const { data, device: devicePathFor } = diskPaths(diskDirectory, volumeId);
       if (!isDiskName(volumeId) || !(await world.disk.exists(data)))
         throw new GrpcError(grpcCode.notFound, `there is no disk ${volumeId}`);
-      const device = deviceOn(nodeName);
+      const device = devicePathFor(nodeName);
       const assertAttached = async () => {
         if (!(await world.disk.exists(device)))
           throw new GrpcError(grpcCode.failedPrecondition, `disk ${volumeId} is not attached to ${nodeName}`);

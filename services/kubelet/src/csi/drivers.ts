@@ -84,7 +84,7 @@ export class Drivers {
     try {
       const info = await client.getInfo({});
       try {
-        const driver = await this.#describe({ ...info, endpoint: info.endpoint || path });
+        const driver = await this.#connectDriver({ ...info, endpoint: info.endpoint || path });
         await publish(latestOf([...this.list(), driver])).catch((error: unknown) => {
           driver.close();
           throw error;
@@ -106,7 +106,7 @@ export class Drivers {
     }
   }
 
-  async #describe(info: Awaited<ReturnType<NodeClient['getInfo']>>): Promise<Driver> {
+  async #connectDriver(info: Awaited<ReturnType<NodeClient['getInfo']>>): Promise<Driver> {
     const { type, name, endpoint, supportedVersions } = info;
     if (type !== 'CSIPlugin') throw new RegistrationError(`no handler registered for plugin type: ${type}`);
     if (!/^[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?$/i.test(name))

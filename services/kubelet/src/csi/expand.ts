@@ -18,7 +18,7 @@ interface ExpandDependencies {
  * Expands the file system if the driver's controller has made the volume larger than its PVC reports. A
  * failure is reported as an Event, and the pod keeps running with the old size.
  */
-export async function expandIfDue(
+export async function expandIfNeeded(
   { client, events, nodeName }: ExpandDependencies,
   request: CsiRequest,
   driver: Driver,

@@ -1,8 +1,8 @@
 import { diskDriver } from '@kubelab/api/machine-disks';
 import { nodeCalls } from '@kubelab/wire/csi';
-import { exchangeOf, serveGrpc } from '@kubelab/wire/grpc';
+import { createDispatcher, serveGrpc } from '@kubelab/wire/grpc';
 import type { CsiVolumes } from '../pod/volumes/csi-contract.js';
-import { diskPlugin } from './disk-plugin.adapter.js';
+import { createDiskPlugin } from './disk-plugin.adapter.js';
 import { csiPaths } from './paths.js';
 import { pluginSockets } from './sockets.adapter.js';
 import { VolumeManager, type VolumeManagerOptions } from './volume-manager.js';
@@ -32,8 +32,8 @@ export async function openVolumes(options: CsiOptions): Promise<RunningVolumeMan
   let server: ReturnType<typeof serveGrpc> | undefined;
   const startDriver = async (name: string) => {
     if (name !== diskDriver || diskDirectory === undefined) return false;
-    const plugin = diskPlugin({ world, dataDirectory, diskDirectory, nodeName });
-    server ??= serveGrpc(socket, exchangeOf(nodeCalls, plugin)).catch((error: unknown) => {
+    const plugin = createDiskPlugin({ world, dataDirectory, diskDirectory, nodeName });
+    server ??= serveGrpc(socket, createDispatcher(nodeCalls, plugin)).catch((error: unknown) => {
       server = undefined;
       throw error;
     });

@@ -19,7 +19,7 @@ export function pluginSockets(registry: string): PluginSockets {
     },
     connect: (path, timeoutMs) => {
       const channel = new GrpcChannel(path);
-      return { client: createGrpcClient(nodeCalls, channel.exchange(timeoutMs)), close: () => channel.close() };
+      return { client: createGrpcClient(nodeCalls, channel.createExchange(timeoutMs)), close: () => channel.close() };
     },
   };
 }

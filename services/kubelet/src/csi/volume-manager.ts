@@ -21,7 +21,7 @@ import { ConfigError } from '../pod/sources/env.js';
 import { type CsiRequest, type CsiVolumes, VolumePending } from '../pod/volumes/csi-contract.js';
 import { applyFsGroup, effectiveOwner, volumeOwnerOf } from '../pod/volumes/volume-owner.adapter.js';
 import { type Driver, Drivers, type PluginSockets } from './drivers.js';
-import { expandIfDue } from './expand.js';
+import { expandIfNeeded } from './expand.js';
 import { publishDrivers, reportInUse } from './node-report.js';
 import { csiPaths } from './paths.js';
 import { type MountRecord, MountRecords, removeUnmounted } from './records.js';
@@ -99,7 +99,7 @@ export class VolumeManager implements CsiVolumes {
   async start(): Promise<void> {
     const { log, wake } = this.#options;
     await this.#records.load();
-    this.#nodeInformer.handle({
+    this.#nodeInformer.addHandlers({
       changed: (node, oldNode) => {
         // A recreated Node has no drivers and volumes, so report them again.
         if (oldNode === undefined) this.rescan();
@@ -159,7 +159,7 @@ export class VolumeManager implements CsiVolumes {
       if (publishContext === undefined || !(await this.#options.world.disk.exists(volumePath)))
         await this.#mount(operation);
       else if (settings?.requiresRepublish === true) await this.#publish(operation, publishContext);
-      await expandIfDue(this.#options, request, driver, {
+      await expandIfNeeded(this.#options, request, driver, {
         volumePath,
         stagingTargetPath: this.#stagingPathOf(record),
       });

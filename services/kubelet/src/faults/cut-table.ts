@@ -55,12 +55,12 @@ export function partitionChains(node: PartitionNode, partitions: readonly Partit
 }
 
 /** Adds up the counters in the output of `nft list table`, by fault. */
-export function droppedPackets(listing: string): Map<string, number> {
-  const dropped = new Map<string, number>();
+export function parseDropCounts(listing: string): Map<string, number> {
+  const dropCounts = new Map<string, number>();
   for (const [, count, id = ''] of listing.matchAll(/counter packets (\d+) .*comment "(.+)"/g)) {
-    dropped.set(id, (dropped.get(id) ?? 0) + Number(count));
+    dropCounts.set(id, (dropCounts.get(id) ?? 0) + Number(count));
   }
-  return dropped;
+  return dropCounts;
 }
 
 function matchesOf(node: PartitionNode, { addresses, peers }: Partition): Match[] {

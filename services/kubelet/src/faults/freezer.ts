@@ -2,7 +2,7 @@ import { monitorFiles } from '@kubelab/launcher';
 import type { ProcessReference, World } from '@kubelab/world';
 import { containerDirectory } from '../runtime/container-file.js';
 import { RuntimeError } from '../runtime/cri.js';
-import { execPids } from '../runtime/process/exec.js';
+import { listExecPids } from '../runtime/process/exec.js';
 import { namesIn, readRecord, writeRecord } from '../runtime/process/files.js';
 import { type ProcessRow, processTable } from '../runtime/process/proc.adapter.js';
 import { processTreeOf } from '../runtime/process/stats.js';
@@ -33,12 +33,12 @@ interface FrozenFile {
 export class Freezer {
   readonly #world: World;
   readonly #podsDirectory: string;
-  readonly #folder: string;
+  readonly #recordsDirectory: string;
 
   constructor(world: World, dataDirectory: string) {
     this.#world = world;
     this.#podsDirectory = `${dataDirectory}/pods`;
-    this.#folder = `${dataDirectory}/frozen`;
+    this.#recordsDirectory = `${dataDirectory}/frozen`;
   }
 
   async pauseNode(): Promise<void> {
@@ -55,11 +55,11 @@ export class Freezer {
    */
   async freeze(holder: string, podUids?: readonly string[]): Promise<readonly string[]> {
     const world = this.#world;
-    const path = `${this.#folder}/${holder}.json`;
-    const earlier = await readRecord<FrozenFile>(world, path);
-    const containers = earlier?.containers ?? (await this.#listContainerIds(podUids));
-    const processes = [...(earlier?.processes ?? [])];
-    await world.disk.makeDirectory(this.#folder);
+    const path = `${this.#recordsDirectory}/${holder}.json`;
+    const previousRecord = await readRecord<FrozenFile>(world, path);
+    const containers = previousRecord?.containers ?? (await this.#listContainerIds(podUids));
+    const processes = [...(previousRecord?.processes ?? [])];
+    await world.disk.makeDirectory(this.#recordsDirectory);
     for (let search = 0; search < searchesMax; search += 1) {
       const knownKeys = new Set(processes.map(keyOf));
       const newProcesses = (await this.#processesOf(containers)).filter((process) => !knownKeys.has(keyOf(process)));
@@ -73,10 +73,10 @@ export class Freezer {
 
   async thaw(isReleased: (holder: string) => boolean): Promise<void> {
     const world = this.#world;
-    const entryNames = (await namesIn(world, this.#folder)).filter((name) => name.endsWith('.json'));
+    const entryNames = (await namesIn(world, this.#recordsDirectory)).filter((name) => name.endsWith('.json'));
     const released = entryNames.filter((name) => isReleased(name.replace(/\.json$/, '')));
     const readProcesses = async (files: readonly string[]) => {
-      const records = files.map((name) => readRecord<FrozenFile>(world, `${this.#folder}/${name}`));
+      const records = files.map((name) => readRecord<FrozenFile>(world, `${this.#recordsDirectory}/${name}`));
       return (await Promise.all(records)).flatMap((record) => record?.processes ?? []);
     };
     const stillFrozen = new Set((await readProcesses(entryNames.filter((name) => !released.includes(name)))).map(keyOf));
@@ -84,7 +84,7 @@ export class Freezer {
     for (const process of (await readProcesses(released)).reverse()) {
       if (!stillFrozen.has(keyOf(process))) await world.processes.signal(process, 'SIGCONT');
     }
-    for (const name of released) await world.disk.remove(`${this.#folder}/${name}`);
+    for (const name of released) await world.disk.remove(`${this.#recordsDirectory}/${name}`);
   }
 
   async #listContainerIds(podUids: readonly string[] | undefined): Promise<string[]> {
@@ -123,7 +123,7 @@ export class Freezer {
     if (shim === undefined) return [];
     const init = await recordedProcess(this.#world, `${directory}/${monitorFiles.record}`);
     if (init === undefined) {
-      const leaders = [shim.pid, ...(await execPids(this.#world, directory))];
+      const leaders = [shim.pid, ...(await listExecPids(this.#world, directory))];
       return processTreeOf(table, leaders).filter(({ pid }) => pid !== shim.pid);
     }
     // Commands of `kubectl exec` and daemons need not descend from the container's init process. A privileged

@@ -35,7 +35,7 @@ export class NodeFaults implements FaultableNode {
   readonly #partitions: PacketCuts;
   readonly #serialize = createSerialQueue();
   /** The ids of the containers that each fault has frozen. */
-  readonly #frozen = new Map<string, readonly string[]>();
+  readonly #frozenContainers = new Map<string, readonly string[]>();
   #faultFile: FaultFile | undefined;
   /** The pod IPs that must be probed from `probeAddress` while the node is isolated. */
   #isolatedHosts: ReadonlySet<string> = new Set();
@@ -64,10 +64,10 @@ export class NodeFaults implements FaultableNode {
   async resume(): Promise<void> {
     const { world, log, dataDirectory } = this.#options;
     this.#faultFile = await readFaultFile(world, dataDirectory);
-    const earlier = this.#faultFile?.faults ?? [];
-    const faults = earlier.filter(({ fault }) => fault.action !== 'powerOff');
+    const savedFaults = this.#faultFile?.faults ?? [];
+    const faults = savedFaults.filter(({ fault }) => fault.action !== 'powerOff');
     await this.freezer.thaw((holder) => !faults.some(({ id }) => id === holder));
-    if (faults.length < earlier.length) {
+    if (faults.length < savedFaults.length) {
       await this.#resetOldConnections().catch((error: unknown) =>
         log.warn({ error }, 'some connections from before the power-off will not be reset'),
       );
@@ -118,11 +118,11 @@ export class NodeFaults implements FaultableNode {
     const { world, dataDirectory } = this.#options;
     const previousFile = this.#faultFile;
     if (previousFile === undefined && faults.length === 0) return;
-    const healed = (previousFile?.faults ?? [])
+    const healedIds = (previousFile?.faults ?? [])
       .map(({ id }) => id)
       .filter((previousId) => !faults.some(({ id }) => id === previousId));
-    if (healed.length > 0) await this.freezer.thaw((holder) => healed.includes(holder));
-    for (const id of healed) this.#frozen.delete(id);
+    if (healedIds.length > 0) await this.freezer.thaw((holder) => healedIds.includes(holder));
+    for (const id of healedIds) this.#frozenContainers.delete(id);
     const hasCuts = previousFile?.hasCuts === true || faults.some(({ fault }) => fault.action !== 'freeze');
     if (faults.length > 0 && JSON.stringify(faults) !== JSON.stringify(previousFile?.faults)) {
       await writeRecord(world, faultFileOf(dataDirectory), { faults, hasCuts });
@@ -130,8 +130,8 @@ export class NodeFaults implements FaultableNode {
     }
     if (hasCuts) await this.#applyPartitions(faults);
     for (const { id, fault } of faults) {
-      if (fault.action === 'cut' || this.#frozen.has(id)) continue;
-      this.#frozen.set(id, await this.freezer.freeze(id, fault.action === 'freeze' ? fault.pods : undefined));
+      if (fault.action === 'cut' || this.#frozenContainers.has(id)) continue;
+      this.#frozenContainers.set(id, await this.freezer.freeze(id, fault.action === 'freeze' ? fault.pods : undefined));
     }
     if (faults.length > 0) return;
     await world.disk.remove(faultFileOf(dataDirectory));
@@ -188,7 +188,7 @@ export class NodeFaults implements FaultableNode {
         warnings.push('a selected pod was deleted, and the fault does not affect its replacement');
       } else if (fault.action === 'freeze') {
         const unfrozen = (await this.#runningContainers([uid])).filter(
-          (container) => this.#frozen.get(id)?.includes(container.id) === false,
+          (container) => this.#frozenContainers.get(id)?.includes(container.id) === false,
         );
         const pod = `${sandbox.namespace}/${sandbox.name}`;
         warnings.push(
@@ -223,7 +223,7 @@ export class NodeFaults implements FaultableNode {
   }
 
   #requireNotFrozen(containerId: string): string {
-    if (![...this.#frozen.values()].some((ids) => ids.includes(containerId))) return containerId;
+    if (![...this.#frozenContainers.values()].some((ids) => ids.includes(containerId))) return containerId;
     throw new RuntimeError('cannot exec in a paused container');
   }
 

@@ -3,7 +3,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import { RuntimeError } from '../runtime/cri.js';
 import { nodeNames } from '../runtime/namespace/records.js';
 import { systemPath } from '../runtime/namespace/shell.js';
-import { type Partition, type PartitionNode, partitionChains, droppedPackets } from './cut-table.js';
+import { type Partition, type PartitionNode, partitionChains, parseDropCounts } from './cut-table.js';
 
 const counterRefreshMs = 2_000;
 
@@ -73,7 +73,7 @@ export class PacketCuts {
     if (![...this.#earlierHits.keys()].some((id) => isDue || this.hits(id) === 0)) return;
     this.#countedAtMs = nowMs;
     try {
-      this.#currentHits = droppedPackets(await nft(this.#world, `list table ${this.#table}\n`));
+      this.#currentHits = parseDropCounts(await nft(this.#world, `list table ${this.#table}\n`));
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
       // A firewall restart has removed the table. The next write restores it, or reports the error.

@@ -12,7 +12,7 @@ type NodeLookup = (
 /**
  * Serves `kubectl logs` (the `kubelet.containerLogs` RPC) for simulated containers, whose logs are in memory.
  */
-export function hollowLogs(world: World, nodeOf: NodeLookup): StreamHandler {
+export function createHollowLogHandler(world: World, nodeOf: NodeLookup): StreamHandler {
   return async (stream, { head }, { signal }) => {
     const options = parseLogOptions(head, world.clock.nowMs());
     const node = nodeOf(`${options.namespace}/${options.pod}`);
@@ -29,7 +29,7 @@ export function hollowLogs(world: World, nodeOf: NodeLookup): StreamHandler {
       const { dropped, lines } = runtime.logOf(containerRun.id);
       nextLine ??= dropped + lines.length - (options.tailLines ?? lines.length);
       const payload = formatter
-        .format(lines.slice(Math.max(0, nextLine - dropped)).map(entryOf))
+        .format(lines.slice(Math.max(0, nextLine - dropped)).map(toLogEntry))
         .subarray(0, remainingBytes);
       nextLine = dropped + lines.length;
       remainingBytes -= payload.length;
@@ -41,6 +41,6 @@ export function hollowLogs(world: World, nodeOf: NodeLookup): StreamHandler {
   };
 }
 
-function entryOf({ timeMs, stream, text }: SimulatedLogLine): LogEntry {
+function toLogEntry({ timeMs, stream, text }: SimulatedLogLine): LogEntry {
   return { time: logTime(timeMs), stream, content: Buffer.from(`${text}\n`), endsLine: true };
 }

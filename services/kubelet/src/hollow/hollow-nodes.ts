@@ -75,7 +75,7 @@ export class HollowNodes {
         : { fieldSelector: `metadata.name=${onlyNode}` };
     this.#nodeNames = new Set(options.nodes.map(({ name }) => name));
     this.#informer = new Informer<Node>(client, nodeKind, { world, log, ...selector });
-    this.#informer.handle({
+    this.#informer.addHandlers({
       changed: (node) => {
         if (this.#nodeNames.has(node.metadata.name) && !this.#isReadyOrNew(node) && !isUnresponsive(node))
           this.#enqueue(() => this.#reportStatus(node.metadata.name));
@@ -153,23 +153,23 @@ export class HollowNodes {
     }
     this.#registered += 1;
     // Each node gets a random offset within the interval, which spreads the load on the apiserver.
-    wheel.schedule(world.random.next() * renewMs, () => this.#heartbeat(spec.name));
+    wheel.schedule(world.random.next() * renewMs, () => this.#runHeartbeat(spec.name));
     wheel.schedule(statusMs * (0.5 + world.random.next() / 2), () =>
       this.#reportStatusPeriodically(spec.name),
     );
   }
 
-  #heartbeat(name: string): void {
+  #runHeartbeat(name: string): void {
     const { wheel } = this.#options;
     if (this.#deletedNodes.has(name)) return;
     const node = this.#informer.get(name);
     if (node === undefined || isUnresponsive(node)) {
-      wheel.schedule(renewMs, () => this.#heartbeat(name));
+      wheel.schedule(renewMs, () => this.#runHeartbeat(name));
       return;
     }
     this.#enqueue(async () => {
       const succeeded = await this.#try(name, () => this.#renewLease(node));
-      wheel.schedule(succeeded ? renewMs : retryMs, () => this.#heartbeat(name));
+      wheel.schedule(succeeded ? renewMs : retryMs, () => this.#runHeartbeat(name));
     });
   }
 
@@ -207,7 +207,7 @@ export class HollowNodes {
     const { client, world, address, capacity } = this.#options;
     const status = {
       ...declaredFeaturesOf(world),
-      ...hollowNodeStatus(this.#informer.get(name), {
+      ...buildNodeStatus(this.#informer.get(name), {
         name,
         ...address,
         capacity,
@@ -227,9 +227,9 @@ function isUnresponsive(node: Node | undefined): boolean {
   return node?.metadata.annotations?.[`${hollowDomain}/heartbeat`] === 'stop';
 }
 
-function hollowNodeStatus(
+function buildNodeStatus(
   node: Node | undefined,
-  dependencies: {
+  nodeDetails: {
     readonly name: string;
     readonly host: string;
     readonly port: number;
@@ -238,7 +238,7 @@ function hollowNodeStatus(
     readonly kubeletVersion: string;
   },
 ): NonNullable<Node['status']> {
-  const { name, host, port, capacity, now } = dependencies;
+  const { name, host, port, capacity, now } = nodeDetails;
   const buildCondition = (type: string, status: string, reason: string, message: string) => {
     const previousCondition = node?.status?.conditions?.find((existing) => existing.type === type);
     const since = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
@@ -255,7 +255,7 @@ function hollowNodeStatus(
     allocatable: { ...capacity },
     daemonEndpoints: { kubeletEndpoint: { Port: port } },
     nodeInfo: {
-      kubeletVersion: dependencies.kubeletVersion,
+      kubeletVersion: nodeDetails.kubeletVersion,
       kubeProxyVersion: '',
       osImage: 'hollow',
       kernelVersion: '',

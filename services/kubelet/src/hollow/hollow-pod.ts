@@ -2,7 +2,7 @@ import type { Container, Pod } from '@kubelab/api';
 import {
   type Annotations,
   hollowDomain,
-  hollowSetting,
+  readHollowSetting,
   missingImagesAnnotation,
   readyMsOf,
 } from '../runtime/hollow/life.js';
@@ -17,23 +17,23 @@ const defaultRunDuration = '1s';
  * rules, and a default `run-duration` for containers that are meant to exit. The `ready` and `ready-delay`
  * annotations become a readiness probe, whose result the runtime simulates. Pure.
  */
-export function hollowPod(pod: Pod, rules: readonly ParsedRule[]): Pod {
+export function toHollowPod(pod: Pod, rules: readonly ParsedRule[]): Pod {
   const { spec } = pod;
   if (spec === undefined) return pod;
   const annotations = annotationsWithRules(pod, rules);
   const setDefaultRunDuration = (name: string) => {
-    if (hollowSetting(annotations, 'run-duration', name) === undefined)
+    if (readHollowSetting(annotations, 'run-duration', name) === undefined)
       annotations[`${name}.${hollowDomain}/run-duration`] = defaultRunDuration;
   };
   for (const container of spec.initContainers ?? [])
     if (container.restartPolicy !== 'Always') setDefaultRunDuration(container.name);
   if ((spec.restartPolicy ?? 'Always') !== 'Always')
     for (const container of spec.containers) setDefaultRunDuration(container.name);
-  const failingPulls = [...(spec.initContainers ?? []), ...spec.containers].filter(({ name }) =>
+  const containersWithPullFailure = [...(spec.initContainers ?? []), ...spec.containers].filter(({ name }) =>
     pullFails(annotations, name),
   );
-  if (failingPulls.length > 0)
-    annotations[missingImagesAnnotation] = failingPulls.map(({ image }) => image).join(' ');
+  if (containersWithPullFailure.length > 0)
+    annotations[missingImagesAnnotation] = containersWithPullFailure.map(({ image }) => image).join(' ');
   const { volumes: _volumes, runtimeClassName: _runtimeClass, ...remainingSpec } = spec;
   const strip = (container: Container) => strippedContainer(container, annotations);
   return {
@@ -48,7 +48,7 @@ export function hollowPod(pod: Pod, rules: readonly ParsedRule[]): Pod {
 }
 
 function pullFails(annotations: Annotations, container: string): boolean {
-  return hollowSetting(annotations, 'image-pull-fails', container) === 'true';
+  return readHollowSetting(annotations, 'image-pull-fails', container) === 'true';
 }
 
 function strippedContainer(container: Container, annotations: Readonly<Record<string, string>>): Container {

@@ -6,13 +6,13 @@ import { periodMs } from '@kubelab/world/duration';
 import type { Backoff } from '../pod/containers/backoff.js';
 import { PodManager } from '../pod/manager.js';
 import type { Allocatable } from '../pod/sources/env.js';
-import { hollowSetting } from '../runtime/hollow/life.js';
+import { readHollowSetting } from '../runtime/hollow/life.js';
 import { HollowRuntime } from '../runtime/hollow/runtime.js';
 import type { TimingWheel, WheelEntry } from '../runtime/hollow/timing-wheel.js';
 import type { UsageReport } from '../stats/snapshot.js';
 import type { HollowNodeSpec } from './hollow-nodes.js';
-import { hollowPod } from './hollow-pod.js';
-import { hollowUsage } from './hollow-usage.js';
+import { toHollowPod } from './hollow-pod.js';
+import { reportHollowUsage } from './hollow-usage.js';
 import { annotationsWithRules } from './pod-rules.js';
 import { RuleSource, type RuleSourceOptions } from './rule-source.js';
 
@@ -69,7 +69,7 @@ export class HollowPods {
     this.#ruleSource = new RuleSource(options, () => {
       for (const key of this.#nodesByPod.keys()) this.#queue.add(key);
     });
-    this.#podInformer.handle({
+    this.#podInformer.addHandlers({
       changed: (pod, oldPod, trace) => {
         const node = this.#nodes.get(pod.spec?.nodeName ?? '');
         if (node?.manager.needsReconcile(pod, oldPod) === true) this.#enqueue(pod, trace);
@@ -96,7 +96,7 @@ export class HollowPods {
 
   /** Returns the simulated CPU and memory usage, as set by the pods' annotations. */
   usage(): UsageReport {
-    return hollowUsage(this.#nodes, this.#options.world.clock.nowMs());
+    return reportHollowUsage(this.#nodes, this.#options.world.clock.nowMs());
   }
 
   start(): void {
@@ -125,7 +125,7 @@ export class HollowPods {
     const pods = {
       get: (key: string) => {
         const pod = this.#podInformer.get(key);
-        return pod?.spec?.nodeName === nodeName ? hollowPod(pod, this.#ruleSource.rules) : undefined;
+        return pod?.spec?.nodeName === nodeName ? toHollowPod(pod, this.#ruleSource.rules) : undefined;
       },
     };
     const services = { list: () => [] }; // Containers get no environment, so services are not needed.
@@ -170,10 +170,10 @@ export class HollowPods {
     const { rules } = this.#ruleSource;
     if (runtime.has(uid) || deletionTimestamp !== undefined) return 0;
     if (pod.status?.podIP !== undefined && pod.status.phase === 'Running') {
-      runtime.adopt(hollowPod(pod, rules));
+      runtime.adopt(toHollowPod(pod, rules));
       return 0;
     }
-    const delaySetting = hollowSetting(annotationsWithRules(pod, rules), 'start-delay') ?? '';
+    const delaySetting = readHollowSetting(annotationsWithRules(pod, rules), 'start-delay') ?? '';
     const delayMs = periodMs(delaySetting) ?? this.#options.startDelayMs;
     const scheduled = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime;
     const sinceMs = Date.parse(scheduled ?? pod.metadata.creationTimestamp ?? '');

@@ -6,7 +6,7 @@ import type { UsageReport } from '../stats/snapshot.js';
  * Reports the simulated CPU and memory usage of hollow nodes and their pods. A node's usage is the sum over
  * its pods.
  */
-export function hollowUsage(
+export function reportHollowUsage(
   nodesByName: ReadonlyMap<string, { readonly runtime: SimulatedRuntime }>,
   timeMs: number,
 ): UsageReport {

@@ -17,7 +17,7 @@ import {
 } from '@kubelab/api';
 import { UserFileError } from '@kubelab/world';
 import { periodMs } from '@kubelab/world/duration';
-import { type Annotations, hollowDomain, hollowSetting } from '../runtime/hollow/life.js';
+import { type Annotations, hollowDomain, readHollowSetting } from '../runtime/hollow/life.js';
 
 /** The maximum number of rules in one list. */
 const rulesMax = 200;
@@ -45,7 +45,7 @@ interface FieldType {
 }
 
 const isScalar = (value: unknown) => typeof value === 'string' || typeof value === 'number';
-const duration: FieldType = {
+const durationType: FieldType = {
   expected: 'a duration such as 500ms, 5s or 1m30s',
   accepts: (value) => isScalar(value) && periodMs(String(value)) !== undefined,
 };
@@ -54,7 +54,7 @@ const quantity: FieldType = {
   accepts: (value) =>
     isScalar(value) && !String(value).startsWith('-') && parseQuantity(String(value)) !== undefined,
 };
-const flag: FieldType = { expected: 'true or false', accepts: (value) => typeof value === 'boolean' };
+const booleanType: FieldType = { expected: 'true or false', accepts: (value) => typeof value === 'boolean' };
 const numberUpTo = (max: number): FieldType => ({
   expected: `a whole number from 0 to ${max}`,
   accepts: (value) => typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max,
@@ -77,18 +77,18 @@ const matchFields: Readonly<Record<keyof Match, FieldType>> = {
 
 const ruleFields: Readonly<Record<string, FieldType>> = {
   match: { expected: 'a map', accepts: isObject },
-  startDelay: duration,
-  imagePullFails: flag,
-  ready: flag,
-  readyDelay: duration,
+  startDelay: durationType,
+  imagePullFails: booleanType,
+  ready: booleanType,
+  readyDelay: durationType,
   runDuration: {
-    expected: `${duration.expected}, or forever`,
-    accepts: (value) => value === 'forever' || duration.accepts(value),
+    expected: `${durationType.expected}, or forever`,
+    accepts: (value) => value === 'forever' || durationType.accepts(value),
   },
   exitCode: numberUpTo(255),
-  oomKilled: flag,
+  oomKilled: booleanType,
   failures: numberUpTo(999_999),
-  stopDelay: duration,
+  stopDelay: durationType,
   log: textUpTo(logLengthMax),
   cpuUsage: quantity,
   memoryUsage: quantity,
@@ -155,7 +155,7 @@ export function annotationsWithRules(pod: Pod, rules: readonly ParsedRule[]): Re
     for (const [key, value] of Object.entries(settingsOf(container, candidateRules))) {
       // The start delay applies to the whole pod, so its annotation has no container prefix.
       const prefix = key === 'start-delay' ? '' : `${container.name}.`;
-      if (hollowSetting(podAnnotations, key, container.name) === undefined)
+      if (readHollowSetting(podAnnotations, key, container.name) === undefined)
         annotations[`${prefix}${hollowDomain}/${key}`] = value;
     }
   };

@@ -32,7 +32,7 @@ export class RuleSource {
     const fieldSelector = `metadata.name=${name}`;
     this.#options = options;
     this.informer = new Informer<ConfigMap>(client, configMapKind, { world, log, namespace, fieldSelector });
-    this.informer.handle({
+    this.informer.addHandlers({
       changed: (configMap, oldConfigMap) => {
         const keys = Object.keys(configMap.data ?? {}).sort();
         this.#rules = keys.flatMap((key) => this.#parse(configMap, key, oldConfigMap));

@@ -16,7 +16,7 @@ import { TimingWheel } from '../runtime/hollow/timing-wheel.js';
 import { kubeletPage } from '../streaming/pages.js';
 import { serveSession } from '../streaming/session.js';
 import { boundedTransport } from './bounded-transport.js';
-import { hollowLogs } from './hollow-logs.js';
+import { createHollowLogHandler } from './hollow-logs.js';
 import { HollowNodes, type HollowNodesOptions, hollowNodeSpecs } from './hollow-nodes.js';
 import { HollowPods } from './hollow-pods.js';
 import { requireApiserver } from './only-apiservers.js';
@@ -79,7 +79,7 @@ export async function startHollowKubelet(
       config.onInvalidRules?.(message);
     },
   });
-  const service = hollowService(world, pods);
+  const service = createHollowService(world, pods);
   const server = await serveWire(context, { address: config.listen, tls, services: [service, config.debug] });
   const address = { host: nodeIp, port: server.address.port };
   const heartbeats = new HollowNodes({ ...shared, address, capacity, tainted });
@@ -101,7 +101,7 @@ export async function startHollowKubelet(
   };
 }
 
-function hollowService(world: World, pods: HollowPods): WireService {
+function createHollowService(world: World, pods: HollowPods): WireService {
   // Accepts the session and then fails it, because kubectl does not show the reason for a refused upgrade.
   const failCommand: StreamHandler = (stream) =>
     serveSession(
@@ -120,7 +120,7 @@ function hollowService(world: World, pods: HollowPods): WireService {
       'kubelet.stats': () => ({ head: pods.usage(), payload: noBytes }),
     },
     stream: {
-      'kubelet.containerLogs': hollowLogs(world, (key) => pods.nodeOf(key)),
+      'kubelet.containerLogs': createHollowLogHandler(world, (key) => pods.nodeOf(key)),
       'kubelet.exec': failCommand,
       'kubelet.attach': failCommand,
       'kubelet.portForward': refuse,

@@ -61,14 +61,14 @@ export class LineJoiner {
 
   /** Resumes from a saved `position`, or starts at the beginning of the log. */
   constructor(position = '') {
-    const [lineCount = 0, outPart = 0, out = 0, errPart = 0, err = 0] = position.split('-').map(Number);
+    const [lineCount = 0, outPart = 0, out = 0, errPart = 0, errOffset = 0] = position.split('-').map(Number);
     const [o = '', e = ''] = position
       .split('-')
       .slice(5)
       .map((hex) => Buffer.from(hex, 'hex').toString('latin1'));
     this.#carriedBytes = { o, e };
     this.#lineCount = lineCount;
-    this.#resumed = { o: { part: outPart, offset: out }, e: { part: errPart, offset: err } };
+    this.#resumed = { o: { part: outPart, offset: out }, e: { part: errPart, offset: errOffset } };
     this.readOffset = isBefore(this.#resumed.o, this.#resumed.e) ? this.#resumed.o : this.#resumed.e;
   }
 
@@ -110,7 +110,7 @@ export class LineJoiner {
       const line = this.#unfinished.get(stream) ?? { startOffset, timeMs, text: '' };
       line.text += text.slice(start + header.length, end);
       if (tag === 'F') this.#lineCount += 1;
-      if (tag !== 'P' || line.text.length >= lineBytesMax) this.#finish(stream, line, tag === 'P');
+      if (tag !== 'P' || line.text.length >= lineBytesMax) this.#emitLine(stream, line, tag === 'P');
       else this.#unfinished.set(stream, line);
     }
     this.readOffset = { part, offset: offset + bytes };
@@ -122,7 +122,7 @@ export class LineJoiner {
    */
   flush(untilMs = Number.POSITIVE_INFINITY): void {
     for (const [stream, line] of this.#unfinished)
-      if (line.timeMs <= untilMs) this.#finish(stream, line, Number.isFinite(untilMs));
+      if (line.timeMs <= untilMs) this.#emitLine(stream, line, Number.isFinite(untilMs));
   }
 
   /**
@@ -147,7 +147,7 @@ export class LineJoiner {
     return lines;
   }
 
-  #finish(stream: Stream, { timeMs, text: lastPart }: PartialLine, isPartial: boolean): void {
+  #emitLine(stream: Stream, { timeMs, text: lastPart }: PartialLine, isPartial: boolean): void {
     const text = this.#carriedBytes[stream] + lastPart;
     const carriedBytes = isPartial ? (incompleteUtf8.exec(text.slice(-3))?.[0] ?? '') : '';
     this.#carriedBytes[stream] = carriedBytes;

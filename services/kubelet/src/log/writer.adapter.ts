@@ -162,14 +162,14 @@ export class LogWriter {
       }
       if (pipes.length === 0) return; // The pipes are already being read, or have been read to their end.
       // The shim waits for the `log` folder: once it exists, no output is lost when the shim exits.
-      this.#follow(pipes, new RotatingLog(`${directory}/log`));
+      this.#copyToLog(pipes, new RotatingLog(`${directory}/log`));
     } catch (error) {
       for (const { fd } of pipes) closeSync(fd);
       if (!isAbsent(error)) throw error; // The container was removed in the meantime.
     }
   }
 
-  #follow(pipes: readonly Pipe[], log: RotatingLog): void {
+  #copyToLog(pipes: readonly Pipe[], log: RotatingLog): void {
     let openPipeCount = pipes.length;
     for (const { stream, path, key, fd } of pipes) {
       this.#openPipeKeys.add(key);

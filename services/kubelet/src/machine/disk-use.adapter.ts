@@ -12,9 +12,9 @@ export async function diskUse(folder: string): Promise<number> {
   const rootStats = await lstat(folder).catch(() => undefined);
   if (rootStats === undefined) return 0;
   let bytes = 0;
-  let entries = 0;
+  let entryCount = 0;
   const pendingFolders = [folder];
-  for (let path = pendingFolders.pop(); path !== undefined && entries < entriesMax; path = pendingFolders.pop()) {
+  for (let path = pendingFolders.pop(); path !== undefined && entryCount < entriesMax; path = pendingFolders.pop()) {
     // A folder that disappears during the walk counts as empty.
     const directory = await opendir(path).catch(() => undefined);
     if (directory === undefined) continue;
@@ -22,7 +22,7 @@ export async function diskUse(folder: string): Promise<number> {
       const entryPath = `${path}/${name}`;
       const stats = await lstat(entryPath).catch(() => undefined);
       if (stats === undefined || stats.dev !== rootStats.dev) continue;
-      entries += 1;
+      entryCount += 1;
       bytes += stats.blocks * blockBytes;
       if (stats.isDirectory()) pendingFolders.push(entryPath);
     }

@@ -12,13 +12,13 @@ const closeOnExec = 0o2000000;
 export function closeInheritedDescriptors(): void {
   if (process.platform !== 'linux') return;
   for (const descriptor of readdirSync('/proc/self/fdinfo').map(Number)) {
-    const flags = descriptor > 2 ? flagsOf(descriptor) : undefined;
+    const flags = descriptor > 2 ? readDescriptorFlags(descriptor) : undefined;
     if (flags !== undefined && (flags & closeOnExec) === 0) closeSync(descriptor);
   }
 }
 
 /** Returns undefined if the descriptor is already closed, like the one that readdirSync() used. */
-function flagsOf(descriptor: number): number | undefined {
+function readDescriptorFlags(descriptor: number): number | undefined {
   try {
     const [, octal = ''] =
       /^flags:\s+(\d+)$/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8')) ?? [];

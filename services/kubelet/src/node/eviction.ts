@@ -64,13 +64,13 @@ const memoryOf = ({ use }: Candidate) => totalUsage(use.containers).memoryBytes;
  * (https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/).
  */
 export function rankForMemory(candidates: readonly Candidate[]): Candidate[] {
-  const excess = (candidate: Candidate) => memoryOf(candidate) - memoryRequestOf(candidate.pod);
+  const excessBytesOf = (candidate: Candidate) => memoryOf(candidate) - memoryRequestOf(candidate.pod);
   const priority = ({ pod }: Candidate) => pod.spec?.priority ?? 0;
   return candidates
     .filter(({ pod }) => !isCritical(pod))
     .sort(
       (a, b) =>
-        Number(excess(b) > 0) - Number(excess(a) > 0) || priority(a) - priority(b) || excess(b) - excess(a),
+        Number(excessBytesOf(b) > 0) - Number(excessBytesOf(a) > 0) || priority(a) - priority(b) || excessBytesOf(b) - excessBytesOf(a),
     );
 }
 

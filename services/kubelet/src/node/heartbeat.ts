@@ -68,7 +68,7 @@ export class Heartbeat {
     const { client, world, log, nodeName } = options;
     const fieldSelector = `metadata.name=${nodeName}`;
     this.#nodeInformer = new Informer<Node>(client, nodeKind, { world, log, fieldSelector });
-    this.#nodeInformer.handle({
+    this.#nodeInformer.addHandlers({
       changed: (node) => {
         if (!this.#hasExpectedReadiness(node)) this.#wakeUp.abort();
       },

@@ -4,7 +4,7 @@ import type { Timer, World } from '@kubelab/world';
 import { diskUse } from '../machine/disk-use.adapter.js';
 import { readMachineUsage } from '../machine/machine.adapter.js';
 import type { PodSyncLoop } from '../pod/sync-loop.js';
-import { emptyDirOf } from '../pod/volumes/empty-dir.adapter.js';
+import { emptyDirPathOf } from '../pod/volumes/empty-dir.adapter.js';
 import type { LocalRuntime } from '../runtime/by-handler.js';
 import type { ContainerRuntime } from '../runtime/cri.js';
 import type { StatsCollector } from '../stats/collector.js';
@@ -12,7 +12,7 @@ import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
 import { listCandidates, EvictionManager, type Threshold } from './eviction.js';
 import { ImageCollector, type ImageGcThresholds } from './image-gc.js';
 import { LocalStorageManager, type LocalStorageUsage } from './local-storage.js';
-import { freeDiskBytes } from './pressure.js';
+import { readFreeDiskBytes } from './pressure.js';
 
 /** How often memory limits are enforced and the log writer process is restarted if it has exited. */
 const checkIntervalMs = 1_000;
@@ -35,7 +35,7 @@ export interface HousekeepingDependencies {
  */
 export class Housekeeping {
   readonly #dependencies: HousekeepingDependencies;
-  readonly #eviction: EvictionManager;
+  readonly #evictionManager: EvictionManager;
   readonly #localStorage: LocalStorageManager;
   readonly #images: ImageCollector;
   #timers: readonly Timer[] = [];
@@ -44,7 +44,7 @@ export class Housekeeping {
   constructor(dependencies: HousekeepingDependencies) {
     const { world, log, pods, runtime } = dependencies;
     this.#dependencies = dependencies;
-    this.#eviction = createEvictionManager(dependencies);
+    this.#evictionManager = createEvictionManager(dependencies);
     this.#images = new ImageCollector(dependencies);
     this.#localStorage = new LocalStorageManager({
       world,
@@ -60,7 +60,7 @@ export class Housekeeping {
 
   start(): void {
     const { world, log, runtime } = this.#dependencies;
-    this.#eviction.start();
+    this.#evictionManager.start();
     this.#localStorage.start();
     this.#images.start();
     this.#timers = [
@@ -79,7 +79,7 @@ export class Housekeeping {
   }
 
   stop(): void {
-    this.#eviction.stop();
+    this.#evictionManager.stop();
     this.#localStorage.stop();
     this.#images.stop();
     for (const timer of this.#timers) timer.cancel();
@@ -98,7 +98,7 @@ async function measureLocalStorage(
   const bytesByContainer = new Map<string, number>();
   if (uid === undefined || sandbox === undefined) return { volumes, bytesByContainer, total: 0 };
   for (const volume of pod.spec?.volumes ?? []) {
-    const directory = volume.emptyDir && (await emptyDirOf(world, volume, sandbox));
+    const directory = volume.emptyDir && (await emptyDirPathOf(world, volume, sandbox));
     if (directory !== undefined) volumes.set(volume.name, await diskUse(directory));
   }
   for (const { name, logPath } of await runtime.ListContainers(uid)) {
@@ -117,7 +117,7 @@ function createEvictionManager(dependencies: HousekeepingDependencies): Eviction
     readAvailableBytes: async (signal) =>
       signal === 'memory.available'
         ? readMachineUsage().availableMemoryBytes
-        : freeDiskBytes(world, dataDirectory),
+        : readFreeDiskBytes(world, dataDirectory),
     getCandidates: async () => listCandidates(pods.pods(), (await stats.snapshot()).pods),
     evict: (pod, message, signal) => {
       metrics.evictions.add({ eviction_signal: signal });

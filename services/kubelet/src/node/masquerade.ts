@@ -41,7 +41,7 @@ export class MasqueradeReconciler {
     const { world, log, network } = this.#options;
     try {
       const table = await masquerade(world, network);
-      if (table !== undefined) this.#watch.follow(table, () => this.start());
+      if (table !== undefined) this.#watch.watch(table, () => this.start());
     } catch (error) {
       log.warn({ error }, 'the rule with which pods reach other networks could not be written');
       this.#retry = world.timers.setTimeout(() => this.start(), retryMs);

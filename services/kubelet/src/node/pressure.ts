@@ -24,7 +24,7 @@ export async function measurePressure(
   const { availableMemoryBytes, processes, processesMax } = dependencies.use;
   const minimum = (signal: Signal) =>
     dependencies.thresholds.find((threshold) => threshold.signal === signal)?.bytes ?? 0;
-  const freeBytes = await freeDiskBytes(world, dependencies.dataDirectory);
+  const freeBytes = await readFreeDiskBytes(world, dependencies.dataDirectory);
   const share = processes === undefined || processesMax === undefined ? undefined : processes / processesMax;
   return [
     pressure('MemoryPressure', availableMemoryBytes < minimum('memory.available')),
@@ -33,7 +33,7 @@ export async function measurePressure(
   ];
 }
 
-export async function freeDiskBytes(world: World, directory: string): Promise<number | undefined> {
+export async function readFreeDiskBytes(world: World, directory: string): Promise<number | undefined> {
   try {
     return await world.disk.freeBytes(directory);
   } catch (error) {

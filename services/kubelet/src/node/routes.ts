@@ -52,14 +52,14 @@ export class NodeRoutes {
     this.#nodeInformer = new Informer<Node>(client, nodeKind, { world, log });
     const enqueueNode: InformerHandlers<Node>['deleted'] = ({ metadata }, trace) =>
       this.#queue.add(metadata.name, trace);
-    this.#nodeInformer.handle({ changed: (node, _old, trace) => enqueueNode(node, trace), deleted: enqueueNode });
+    this.#nodeInformer.addHandlers({ changed: (node, _old, trace) => enqueueNode(node, trace), deleted: enqueueNode });
   }
 
   start(): void {
     const { world, log } = this.#options;
     this.#nodeInformer.start();
     this.#timer = world.timers.setInterval(() => {
-      this.#findLost().catch((error: unknown) => log.warn({ error }, 'the routes could not be read'));
+      this.#requeueMissingRoutes().catch((error: unknown) => log.warn({ error }, 'the routes could not be read'));
     }, checkIntervalMs);
     void runWorkers(this.#queue, (name) => this.#reconcile(name), { workers: 1, log, name: 'node-routes' });
   }
@@ -76,7 +76,7 @@ export class NodeRoutes {
       );
   }
 
-  async #findLost(): Promise<void> {
+  async #requeueMissingRoutes(): Promise<void> {
     const installedRoutes = [...this.#installed];
     const present = parseRoutes((await readText(this.#options.world, '/proc/net/route')) ?? '');
     for (const [name, { cidr, via }] of installedRoutes) {

@@ -24,14 +24,14 @@ import { PodStopper, type PodStopperDependencies } from './containers/stop.js';
 import { notEnforcedReason } from './containers/unsupported.js';
 import { isTerminal, type MountedVolumes, type PodSyncState, reportedContainers } from './memory.js';
 import { planPod } from './plan.js';
-import { followTrace } from './pod-spans.js';
+import { updatePodTrace } from './pod-spans.js';
 import type { PodDns } from './sources/dns.js';
 import { type CertificateSource, ConfigError, type EnvSources } from './sources/env.js';
 import { LastKnownSources } from './sources/last-known.js';
 import { ObjectCache } from './sources/object-cache.js';
 import { runtimeHandlerOf } from './sources/runtime-class.js';
 import { ServiceAccountTokens } from './sources/service-account-tokens.js';
-import { envSources } from './sources/sources.js';
+import { createEnvSources } from './sources/sources.js';
 import { msUntilActiveDeadline, graceMsOf, withUsedVolumes } from './spec.js';
 import { PendingOperations } from './starts.js';
 import { StatusReporter, viewsOf } from './status/report.js';
@@ -42,10 +42,10 @@ import { type CsiVolumes, VolumePending } from './volumes/csi-contract.js';
 import { hasMemoryVolumes, removeMemoryVolumes } from './volumes/empty-dir.adapter.js';
 import { prefetchVolumeSources } from './volumes/volume-sources.js';
 import { readVolumeText } from './volumes/volume-text.adapter.js';
-import { hasLiveVolumes, setUpVolumes } from './volumes/volumes.js';
+import { hasRefreshedVolumes, setUpVolumes } from './volumes/volumes.js';
 
 /** Sandboxes of hollow nodes have no directory. */
-const hasDisk = (sandbox: PodSandbox | undefined): sandbox is PodSandbox => (sandbox?.directory ?? '') !== '';
+const hasDirectory = (sandbox: PodSandbox | undefined): sandbox is PodSandbox => (sandbox?.directory ?? '') !== '';
 
 export interface PodManagerOptions
   extends Pick<AdmissionDependencies, 'allocatable' | 'nodeName' | 'rejects'> {
@@ -101,12 +101,12 @@ export class PodManager {
     this.#allocations = new Allocations(options.allocatable, (key) => options.queue.add(key));
     const resizePending = (uid: string) => this.#allocations.pendingOf(uid);
     this.#reporter = new StatusReporter({ ...options, resizePending });
-    const event: PodStopperDependencies['event'] = (...args) => this.#event(...args);
-    this.#stopper = new PodStopper({ ...options, event });
+    const recordEvent: PodStopperDependencies['recordEvent'] = (...args) => this.#recordEvent(...args);
+    this.#stopper = new PodStopper({ ...options, recordEvent });
     this.#admission = new Admission({ ...options, allocations: this.#allocations });
     this.#containerManager = new ContainerManager({
       ...options,
-      event,
+      recordEvent,
       pendingOperations: this.#operations,
       stopper: this.#stopper,
       reporter: this.#reporter,
@@ -134,7 +134,7 @@ export class PodManager {
     await csi?.tearDown(key, pod?.metadata.uid);
     if (pod?.metadata.uid === undefined) return undefined;
     const podState = this.#stateOf(pod);
-    followTrace(podState, context.trace, pod, this.#options.world.clock.monotonicMs());
+    updatePodTrace(podState, context.trace, pod, this.#options.world.clock.monotonicMs());
     const sandbox = sandboxes.find(({ uid }) => uid === pod.metadata.uid);
     if (pod.metadata.deletionTimestamp !== undefined) return this.#terminate(pod, podState, sandbox);
     if (isTerminal(pod, podState)) {
@@ -143,14 +143,14 @@ export class PodManager {
         await this.#finishContainers({ pod, podState, sandbox, volumes: podState.mounted.directories });
       podState.mounted = undefined;
       if (sandbox !== undefined) await runtime.StopPodSandbox(sandbox.id);
-      if (hasDisk(sandbox)) await removeMemoryVolumes(this.#options.world, sandbox.uid);
+      if (hasDirectory(sandbox)) await removeMemoryVolumes(this.#options.world, sandbox.uid);
       await csi?.tearDown(key);
       return undefined;
     }
     const untilDeadlineMs = msUntilActiveDeadline(pod, this.#options.world.clock.nowMs());
     if (sandbox === undefined) await this.#admission.admit(pod, podState);
     if (podState.failure?.graceMs !== undefined)
-      return this.#fail(pod, podState, sandbox, Math.min(podState.failure.graceMs, graceMsOf(pod)));
+      return this.#stopFailedPod(pod, podState, sandbox, Math.min(podState.failure.graceMs, graceMsOf(pod)));
     if (untilDeadlineMs <= 0 && sandbox !== undefined) return this.#expire(pod, podState, sandbox);
     const syncResult = await this.#syncPod(this.#allocations.take(pod), podState, sandbox);
     if (untilDeadlineMs === Number.POSITIVE_INFINITY) return syncResult;
@@ -170,9 +170,9 @@ export class PodManager {
   /** Handles the expiry of activeDeadlineSeconds: stops all containers and fails the pod. */
   async #expire(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): Promise<undefined> {
     const message = 'Pod was active on the node longer than the specified deadline';
-    if (podState.failure === undefined) this.#event(pod, 'Normal', 'DeadlineExceeded', message);
+    if (podState.failure === undefined) this.#recordEvent(pod, 'Normal', 'DeadlineExceeded', message);
     podState.failure = { reason: 'DeadlineExceeded', message };
-    return this.#fail(pod, podState, sandbox, graceMsOf(pod));
+    return this.#stopFailedPod(pod, podState, sandbox, graceMsOf(pod));
   }
 
   /**
@@ -195,11 +195,11 @@ export class PodManager {
     const podState = this.#stateOf(pod);
     if (podState.failure !== undefined) return;
     podState.failure = failure;
-    if (failure.reason === 'Evicted') this.#event(pod, 'Warning', 'Evicted', failure.message);
+    if (failure.reason === 'Evicted') this.#recordEvent(pod, 'Warning', 'Evicted', failure.message);
     this.#options.queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`);
   }
 
-  async #fail(
+  async #stopFailedPod(
     pod: Pod,
     podState: PodSyncState,
     sandbox: PodSandbox | undefined,
@@ -226,15 +226,15 @@ export class PodManager {
     const { world, runtime } = this.#options;
     // Remove the sandbox last. If the kubelet is killed in between, it needs the sandbox after its restart to
     // find the mounts.
-    if (hasDisk(sandbox) && (await hasMemoryVolumes(world, sandbox.uid))) {
+    if (hasDirectory(sandbox) && (await hasMemoryVolumes(world, sandbox.uid))) {
       await this.#operations.run(() => runtime.StopPodSandbox(sandbox.id));
       await removeMemoryVolumes(world, sandbox.uid);
     }
     await this.#operations.run(() => runtime.RemovePodSandbox(sandbox.id));
-    this.#forget(sandbox.uid);
+    this.#forgetPod(sandbox.uid);
   }
 
-  #forget(uid: string): void {
+  #forgetPod(uid: string): void {
     this.#options.backoff.forget(uid);
     this.#tokens.forget(uid);
     this.#options.certificates?.forget(uid);
@@ -254,7 +254,7 @@ export class PodManager {
     const dependencies = { ...this.#options, tokens: this.#tokens, objects: this.#objectCache, lastKnown, knownSinceMs };
     return {
       readVolumeFile: hasFeature(world, 'EnvFiles') ? volumeText : undefined,
-      ...envSources(dependencies, pod, sandbox),
+      ...createEnvSources(dependencies, pod, sandbox),
     };
   }
 
@@ -279,7 +279,7 @@ export class PodManager {
     try {
       const hostNetwork = pod.spec?.hostNetwork === true;
       const { annotations = {} } = pod.metadata;
-      podState.dns ??= await this.#dnsOf(pod);
+      podState.dns ??= await this.#resolveDnsConfig(pod);
       const linux = linuxSandbox(pod, podState.dns);
       const handler = await runtimeHandlerOf(pod, existingSandbox, this.#objectCache, podState.knownSinceMs);
       const runtimeHandler = handler === '' ? {} : { runtimeHandler: handler };
@@ -287,7 +287,7 @@ export class PodManager {
       sandbox = await this.#operations.run(() => runtime.RunPodSandbox(config));
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
-      this.#event(pod, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${error.message}`);
+      this.#recordEvent(pod, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${error.message}`);
       return { requeueAfterMs: failureRetryMs };
     }
     let volumes: MountedVolumes;
@@ -295,7 +295,7 @@ export class PodManager {
       volumes = await this.#operations.run(() => this.#ensureMounted(withUsedVolumes(pod), podState, sandbox));
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
-      if (!(error instanceof VolumePending)) this.#event(pod, 'Warning', 'FailedMount', error.message);
+      if (!(error instanceof VolumePending)) this.#recordEvent(pod, 'Warning', 'FailedMount', error.message);
       await this.#reporter.report(pod, podState, sandbox);
       return { requeueAfterMs: unmetRetryMs };
     }
@@ -306,16 +306,16 @@ export class PodManager {
     return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : undefined;
   }
 
-  async #dnsOf(pod: Pod): Promise<PodDns | undefined> {
+  async #resolveDnsConfig(pod: Pod): Promise<PodDns | undefined> {
     const dns = await this.#options.dnsOf?.(pod);
-    for (const warning of dns?.warnings ?? []) this.#event(pod, 'Warning', 'DNSConfigForming', warning);
+    for (const warning of dns?.warnings ?? []) this.#recordEvent(pod, 'Warning', 'DNSConfigForming', warning);
     return dns;
   }
 
   /** Performs the plan for the pod's containers. Returns the delay until the next check. */
   async #syncContainers(prepared: PreparedPod): Promise<number> {
     const { pod, podState, sandbox } = prepared;
-    const runs = await this.#enterRound(prepared);
+    const runs = await this.#applyRestartAll(prepared);
     let waitMs = Number.POSITIVE_INFINITY;
     for (const action of planPod(pod, viewsOf(pod, podState, runs), sandbox.attempt))
       if (action.do === 'complete') await this.#stopper.stopAll(pod, sandbox);
@@ -335,14 +335,14 @@ export class PodManager {
    * Kills all containers if a RestartAllContainers rule has matched (see restart-all.ts). Returns the
    * resulting container statuses.
    */
-  async #enterRound({ pod, podState, sandbox }: PreparedPod): Promise<Runs> {
+  async #applyRestartAll({ pod, podState, sandbox }: PreparedPod): Promise<Runs> {
     const runs = await listRuns(this.#options.runtime, sandbox);
     const { roundNumber, outdated, isNew } = roundOf(pod, podState, runs);
     const isAnnounced = podState.round === roundNumber;
     podState.round = roundNumber;
     if (!isNew) return runs;
     for (const run of outdated.filter(({ state }) => state === 'CONTAINER_RUNNING')) {
-      this.#event(pod, 'Normal', 'Killing', `Stopping container ${run.name} to restart all containers`);
+      this.#recordEvent(pod, 'Normal', 'Killing', `Stopping container ${run.name} to restart all containers`);
       await this.#stopper.stop(pod, run, sandbox, 0);
     }
     if (!isAnnounced) await this.#reporter.reportWithoutBlocking(pod, podState, sandbox);
@@ -360,11 +360,11 @@ export class PodManager {
     const isInUse = (path: string) => this.#isInUse(path, sandbox);
     const sources = this.#sources(pod, podState, sandbox);
     const warn = (message: string) => {
-      if (previousMounts === undefined) this.#event(pod, 'Warning', notEnforcedReason, message);
+      if (previousMounts === undefined) this.#recordEvent(pod, 'Warning', notEnforcedReason, message);
     };
     const directories = await (simulatedVolumes?.(pod, sources) ??
       setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory, csi, warn }));
-    const isLive = hasLiveVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
+    const isLive = hasRefreshedVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
     const syncMs = isLive ? timingsOf(world).volumeSyncMs : Number.POSITIVE_INFINITY;
     // Wait at least `apiWaitMs`: a token that cannot be renewed stays overdue, which would cause a busy loop.
     const renewMs = Math.max(apiWaitMs, this.#tokens.refreshInMs(sandbox.uid));
@@ -396,8 +396,8 @@ export class PodManager {
         (run) => run.state === 'CONTAINER_RUNNING',
       );
       for (const run of runningContainers)
-        if (podState.ending !== true) this.#event(pod, 'Normal', 'Killing', `Stopping container ${run.name}`);
-      podState.ending = true;
+        if (podState.hasReportedKilling !== true) this.#recordEvent(pod, 'Normal', 'Killing', `Stopping container ${run.name}`);
+      podState.hasReportedKilling = true;
       await this.#stopper.stopAll(pod, sandbox);
       await this.#reporter.report(pod, podState, sandbox);
     }
@@ -414,11 +414,11 @@ export class PodManager {
       if (!isNotFound(error)) throw error;
     }
     if (sandbox !== undefined) await this.#removeSandbox(sandbox);
-    this.#forget(uid ?? '');
+    this.#forgetPod(uid ?? '');
     return undefined;
   }
 
-  #event(pod: Pod, type: 'Normal' | 'Warning', reason: string, message: string, container?: Container): void {
+  #recordEvent(pod: Pod, type: 'Normal' | 'Warning', reason: string, message: string, container?: Container): void {
     const containerFields = ['initContainers', 'ephemeralContainers'] as const;
     const containerField = containerFields.find((key) => pod.spec?.[key]?.some(({ name }) => name === container?.name));
     const fieldPath =

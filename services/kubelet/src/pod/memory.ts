@@ -27,7 +27,7 @@ export interface PodSyncState extends PodTrace {
   /** Identifies the latest container start in incident reports. Kept until the pod is ready. */
   lastStart?: StepCause | undefined;
   /** True once the `Killing` Events for the pod's deletion are recorded. */
-  ending?: boolean;
+  hasReportedKilling?: boolean;
   /** How many times RestartAllContainers has restarted the pod (restart-all.ts). Defaults to 0. */
   round?: number;
   /**

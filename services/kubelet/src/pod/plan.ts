@@ -49,7 +49,7 @@ export function planPod(
         : planFreshStart(container, runsOf(container)),
     );
   // Ephemeral containers may be added at any time, and no other container waits for them (KEP-277).
-  const ephemeral = plan(ephemeralContainers);
+  const ephemeralActions = plan(ephemeralContainers);
   const isComplete = containers.every((container) =>
     isFinished(pod, container, viewsInRound.get(container.name)?.runs[0]),
   );
@@ -58,12 +58,12 @@ export function planPod(
   const initViews = skipsReinit ? viewsInRound : withoutEarlierSandboxes(viewsInRound, sandboxAttempt);
   const nextInitContainer = unfinishedInitContainer(pod, initViews);
   if (nextInitContainer !== undefined) {
-    const earlier = initContainers.slice(0, initContainers.indexOf(nextInitContainer));
-    return [...ephemeral, ...plan(earlier.filter(isSidecar)), ...plan([nextInitContainer], initViews)];
+    const earlierInitContainers = initContainers.slice(0, initContainers.indexOf(nextInitContainer));
+    return [...ephemeralActions, ...plan(earlierInitContainers.filter(isSidecar)), ...plan([nextInitContainer], initViews)];
   }
   // A completed pod stops its sidecars before it reports its completion.
-  if (isComplete) return [...ephemeral, ...plan(containers), { do: 'complete' }];
-  return [...ephemeral, ...plan([...initContainers.filter(isSidecar), ...containers])];
+  if (isComplete) return [...ephemeralActions, ...plan(containers), { do: 'complete' }];
+  return [...ephemeralActions, ...plan([...initContainers.filter(isSidecar), ...containers])];
 }
 
 /** Leaves out the containers whose latest run exited in an earlier sandbox. */

@@ -118,7 +118,7 @@ function subPathOf(
 }
 
 /** Formats whole seconds like Go's time.Duration: `10s`, `1m20s`, `5m0s`. */
-export function goDuration(ms: number): string {
+export function formatGoDuration(ms: number): string {
   const seconds = Math.round(ms / 1000);
   const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60];
   const hoursAndMinutes = hours > 0 ? `${hours}h${minutes}m` : minutes > 0 ? `${minutes}m` : '';

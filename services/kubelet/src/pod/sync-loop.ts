@@ -80,7 +80,7 @@ export class PodSyncLoop {
   #relisting = false;
   #listed = false;
   /** Time when each pod that does not run yet was first seen, by uid. */
-  readonly #firstSeenMs = new Map<string, number>();
+  readonly #firstSeenAtMs = new Map<string, number>();
   #timer: Timer | undefined;
 
   constructor(options: PodSyncLoopOptions) {
@@ -99,13 +99,13 @@ export class PodSyncLoop {
     this.#staticPods = new StaticPods({ ...options, directory: options.manifestDirectory, pods, onChange });
     this.manager = new PodManager({ ...options, pods: this.#staticPods, services, queue });
     // The status writes and events of the kubelet continue the trace of the write that caused them.
-    this.#podInformer.handle({
+    this.#podInformer.addHandlers({
       changed: (pod, oldPod, trace) => {
         this.#measureStart(pod, oldPod);
         if (this.manager.needsReconcile(pod, oldPod)) queue.add(keyOf(pod), trace);
       },
       deleted: (pod, trace) => {
-        this.#firstSeenMs.delete(pod.metadata.uid ?? '');
+        this.#firstSeenAtMs.delete(pod.metadata.uid ?? '');
         queue.add(keyOf(pod), trace);
       },
     });
@@ -218,10 +218,10 @@ export class PodSyncLoop {
     const { uid = '' } = pod.metadata;
     const phase = pod.status?.phase ?? 'Pending';
     const nowMs = this.#options.world.clock.monotonicMs();
-    if (oldPod === undefined && phase === 'Pending') this.#firstSeenMs.set(uid, nowMs);
-    const seenMs = this.#firstSeenMs.get(uid);
+    if (oldPod === undefined && phase === 'Pending') this.#firstSeenAtMs.set(uid, nowMs);
+    const seenMs = this.#firstSeenAtMs.get(uid);
     if (phase === 'Pending' || seenMs === undefined) return;
-    this.#firstSeenMs.delete(uid);
+    this.#firstSeenAtMs.delete(uid);
     if (phase === 'Running') this.#options.metrics?.podStart.observe({}, (nowMs - seenMs) / 1000);
   }
 

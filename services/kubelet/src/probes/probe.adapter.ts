@@ -1,7 +1,7 @@
 import { type IncomingMessage, request as requestPlain } from 'node:http';
 import { request as requestSecure } from 'node:https';
 import { connect } from 'node:net';
-import { createRealWorld, headerValue, observedTimeout } from '@kubelab/world';
+import { createRealWorld, encodeHeaderValue, observedTimeout } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
 
 /** This file uses real sockets and therefore real time. */
@@ -11,8 +11,8 @@ const realWorld = createRealWorld({ host: 'probes' });
  * Starts a timeout that does not count time in which the kubelet itself was not running, so that a delayed
  * kubelet does not fail the container's probe.
  */
-export function probeTimeout(timeoutMs: number, expired: () => void): () => void {
-  const timer = observedTimeout(realWorld, timeoutMs, expired);
+export function probeTimeout(timeoutMs: number, onTimeout: () => void): () => void {
+  const timer = observedTimeout(realWorld, timeoutMs, onTimeout);
   return () => timer.cancel();
 }
 
@@ -49,17 +49,17 @@ export async function httpProbe(target: HttpTarget, timeoutMs: number): Promise<
   const timeout = new AbortController();
   const cancelTimeout = probeTimeout(timeoutMs, () => timeout.abort());
   try {
-    return await getAndFollow(target, timeout.signal);
+    return await getWithRedirects(target, timeout.signal);
   } finally {
     cancelTimeout();
   }
 }
 
-async function getAndFollow(target: HttpTarget, signal: AbortSignal): Promise<ProbeResult> {
+async function getWithRedirects(target: HttpTarget, signal: AbortSignal): Promise<ProbeResult> {
   const scheme = target.isSecure ? 'https' : 'http';
-  const origin = `${scheme}://${hostOf(target.host)}:${target.port}`;
-  const fail = (requestUrl: string, reason: string) => ({ ok: false, output: `Get "${requestUrl}": ${reason}` });
-  if (!URL.canParse(origin)) return fail(`${origin}${target.path}`, 'invalid host or port');
+  const origin = `${scheme}://${formatUrlHost(target.host)}:${target.port}`;
+  const failureResult = (requestUrl: string, reason: string) => ({ ok: false, output: `Get "${requestUrl}": ${reason}` });
+  if (!URL.canParse(origin)) return failureResult(`${origin}${target.path}`, 'invalid host or port');
   const initialUrl = new URL(origin);
   let url = initialUrl;
   let path = target.path;
@@ -80,19 +80,19 @@ async function getAndFollow(target: HttpTarget, signal: AbortSignal): Promise<Pr
         const ok = code >= 200 && code < 400;
         return { ok, hasResponse: true, output: ok ? '' : `HTTP probe failed with statuscode: ${code}` };
       }
-      if (redirects + 1 === redirectsMax) return fail(requestUrl, `stopped after ${redirectsMax} redirects`);
+      if (redirects + 1 === redirectsMax) return failureResult(requestUrl, `stopped after ${redirectsMax} redirects`);
       [url, path] = [redirectUrl, `${redirectUrl.pathname}${redirectUrl.search}`];
     } catch (thrown) {
       const error = thrown instanceof Error ? thrown : new Error(String(thrown));
       const reason = signal.aborted
         ? 'context deadline exceeded'
         : dialErrorText({ host: target.host, port }, error);
-      return { ...fail(requestUrl, reason), refused: isRefused(error) };
+      return { ...failureResult(requestUrl, reason), refused: isRefused(error) };
     }
   }
 }
 
-const hostOf = (host: string) => (host.includes(':') ? `[${host}]` : host);
+const formatUrlHost = (host: string) => (host.includes(':') ? `[${host}]` : host);
 
 function getOnce(
   url: URL,
@@ -104,7 +104,7 @@ function getOnce(
   },
 ): Promise<{ readonly code: number; readonly location: string | undefined }> {
   const headers = Object.fromEntries(
-    Object.entries(options.headers).map(([name, value]) => [name, headerValue(value)]),
+    Object.entries(options.headers).map(([name, value]) => [name, encodeHeaderValue(value)]),
   );
   return new Promise((resolve, reject) => {
     const onResponse = (response: IncomingMessage) => {

@@ -110,8 +110,8 @@ function initialState(
   nowMs: number,
 ): ProbeState {
   const sinceTickMs = nowMs - (ticksMs.get(kind) ?? nowMs);
-  const [firstMs = 0, ...earlyDelaysMs] = firstDelaysMs(world, kind, probe, sinceTickMs);
-  return { counter: new ProbeCounter(probe), dueMs: nowMs + firstMs, earlyDelaysMs, busy: false };
+  const [firstDelayMs = 0, ...earlyDelaysMs] = firstDelaysMs(world, kind, probe, sinceTickMs);
+  return { counter: new ProbeCounter(probe), dueMs: nowMs + firstDelayMs, earlyDelaysMs, busy: false };
 }
 
 function firstDelaysMs(

@@ -27,16 +27,16 @@ export type LocalRuntime = ContainerRuntime & {
  * keeps its runtime, even across kubelet restarts. The handler '' is the default.
  */
 export class RuntimeByHandler implements LocalRuntime {
-  readonly #handlers: ReadonlyMap<string, LocalRuntime>;
+  readonly #runtimesByHandler: ReadonlyMap<string, LocalRuntime>;
   readonly #runtimes: readonly LocalRuntime[];
   /** The runtime of each sandbox, by its id. */
   readonly #runtimesBySandbox = new Map<string, LocalRuntime>();
   readonly PullProgress?: NonNullable<ContainerRuntime['PullProgress']>;
   readonly CollectImages?: NonNullable<ContainerRuntime['CollectImages']>;
 
-  private constructor(handlers: ReadonlyMap<string, LocalRuntime>) {
-    this.#handlers = handlers;
-    this.#runtimes = [...new Set(handlers.values())];
+  private constructor(runtimesByHandler: ReadonlyMap<string, LocalRuntime>) {
+    this.#runtimesByHandler = runtimesByHandler;
+    this.#runtimes = [...new Set(runtimesByHandler.values())];
     // Only the default runtime may have images from registries.
     const main = this.#runtimeOfHandler();
     if (main.PullProgress !== undefined) this.PullProgress = main.PullProgress.bind(main);
@@ -44,8 +44,8 @@ export class RuntimeByHandler implements LocalRuntime {
   }
 
   /** Finds the sandboxes that these runtimes already have. */
-  static async open(handlers: ReadonlyMap<string, LocalRuntime>): Promise<RuntimeByHandler> {
-    const router = new RuntimeByHandler(handlers);
+  static async open(runtimesByHandler: ReadonlyMap<string, LocalRuntime>): Promise<RuntimeByHandler> {
+    const router = new RuntimeByHandler(runtimesByHandler);
     for (const runtime of router.#runtimes)
       for (const { id } of await runtime.ListPodSandbox()) router.#runtimesBySandbox.set(id, runtime);
     return router;
@@ -56,7 +56,7 @@ export class RuntimeByHandler implements LocalRuntime {
    * containerd's.
    */
   #runtimeOfHandler(name = ''): LocalRuntime {
-    const runtime = this.#handlers.get(name);
+    const runtime = this.#runtimesByHandler.get(name);
     if (runtime !== undefined) return runtime;
     const reason = `failed to get sandbox runtime: no runtime for "${name}" is configured`;
     throw new RuntimeError(`rpc error: code = Unknown desc = ${reason}`);

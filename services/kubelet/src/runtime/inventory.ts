@@ -135,12 +135,12 @@ export class Inventory<Sandbox extends StoredSandbox> {
    * Returns an unused pod IP without reserving it. The IP is taken once a sandbox with it is added. Throws
    * RuntimeError if no IP is free.
    */
-  freeAddress(): string {
-    return this.#addresses.free();
+  findFreeAddress(): string {
+    return this.#addresses.nextFreeAddress();
   }
 
   /** Adds the sandbox in memory, not yet on disk. */
-  hold(sandbox: Sandbox): void {
+  reserveSandbox(sandbox: Sandbox): void {
     this.#sandboxes.set(sandbox.id, sandbox);
   }
 
@@ -151,7 +151,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
     const previousSandbox = this.#sandboxes.get(updatedSandbox.id);
     const isNew = updatedSandbox.pause !== undefined && updatedSandbox.pause.startToken !== previousSandbox?.pause?.startToken;
     const sandbox = isNew ? { ...updatedSandbox, attempt: (previousSandbox?.attempt ?? 0) + 1 } : updatedSandbox;
-    this.hold(sandbox);
+    this.reserveSandbox(sandbox);
     await writeSandbox(this.#options.world, sandbox);
     return sandbox;
   }
@@ -175,7 +175,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
   async createContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
     const { world } = this.#options;
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
-    await world.disk.makeDirectory(this.directory(id));
+    await world.disk.makeDirectory(this.containerDirectory(id));
     await this.save(id, {
       config,
       podSandboxId,
@@ -188,7 +188,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
     return id;
   }
 
-  directory(containerId: string): string {
+  containerDirectory(containerId: string): string {
     return containerDirectory(this.podsDirectory, containerId);
   }
 
@@ -210,7 +210,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
 
   async save(id: string, file: ContainerFile): Promise<void> {
     this.#containers.set(id, file);
-    await writeRecord(this.#options.world, `${this.directory(id)}/container.json`, file);
+    await writeRecord(this.#options.world, `${this.containerDirectory(id)}/container.json`, file);
   }
 
   /**
@@ -223,21 +223,21 @@ export class Inventory<Sandbox extends StoredSandbox> {
       await start();
     } catch (error) {
       if (error instanceof RuntimeError && error.reason === 'RunContainerError') {
-        const exited = { exitCode: startErrorExitCode, finishedAtMs: this.#options.world.clock.nowMs() };
-        await this.save(id, { ...this.requireContainer(id), ...exited, startError: error.message });
+        const exitFields = { exitCode: startErrorExitCode, finishedAtMs: this.#options.world.clock.nowMs() };
+        await this.save(id, { ...this.requireContainer(id), ...exitFields, startError: error.message });
       }
       throw error;
     }
   }
 
   async removeContainer(id: string): Promise<void> {
-    await this.#options.world.disk.remove(this.directory(id));
+    await this.#options.world.disk.remove(this.containerDirectory(id));
     this.#containers.delete(id);
   }
 
   async status(id: string): Promise<ContainerStatus | undefined> {
     const containerFile = this.#containers.get(id);
-    return containerFile && statusOf(id, await this.#observe(id, containerFile), this.directory(id));
+    return containerFile && statusOf(id, await this.#observe(id, containerFile), this.containerDirectory(id));
   }
 
   /** Returns the status of the containers of one sandbox, or of all. */

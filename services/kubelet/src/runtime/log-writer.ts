@@ -11,8 +11,8 @@ const toolTimeoutMs = 10_000;
 const nodeFlags = ['--max-semi-space-size=1'];
 const startWaitMs = 2_000;
 const startPollMs = 10;
-const drainedWaitMs = 1_000;
-const drainedPollMs = 2;
+const drainTimeoutMs = 1_000;
+const drainPollMs = 2;
 
 const controlPathOf = (dataDirectory: string) => `${dataDirectory}/logs/control`;
 const recordPathOf = (dataDirectory: string) => `${dataDirectory}/logs/writer.json`;
@@ -50,7 +50,7 @@ export class LogWriterProcess {
    * Resolves when the log writer runs. If it had exited, it is restarted, and output that is
    * still in the pipes is not lost.
    */
-  ensure(): Promise<void> {
+  ensureRunning(): Promise<void> {
     this.#starting ??= this.#startIfNeeded().finally(() => {
       this.#starting = undefined;
     });
@@ -92,7 +92,7 @@ export async function stopLogWriter(world: World, dataDirectory: string): Promis
   const writer = await readRecord<ProcessReference>(world, recordPathOf(dataDirectory));
   if (writer === undefined) return;
   await world.processes.signal(writer, 'SIGKILL');
-  while (await world.processes.isAlive(writer)) await world.timers.sleep(drainedPollMs);
+  while (await world.processes.isAlive(writer)) await world.timers.sleep(drainPollMs);
   await world.disk.remove(recordPathOf(dataDirectory));
 }
 
@@ -104,13 +104,13 @@ export async function waitForLogStart({ disk, clock, timers }: World, logPath: s
 
 /**
  * Waits until the log of an exited container is complete, which is when its pipes are gone. Gives up after
- * `drainedWaitMs`, because a leftover process may hold the pipes open.
+ * `drainTimeoutMs`, because a leftover process may hold the pipes open.
  */
 export async function waitForLogDrain({ disk, clock, timers }: World, directory: string): Promise<void> {
-  const deadlineMs = clock.monotonicMs() + drainedWaitMs;
+  const deadlineMs = clock.monotonicMs() + drainTimeoutMs;
   const hasPipes = async () =>
     (await disk.exists(`${directory}/stdout`)) || disk.exists(`${directory}/stderr`);
-  while ((await hasPipes()) && clock.monotonicMs() < deadlineMs) await timers.sleep(drainedPollMs);
+  while ((await hasPipes()) && clock.monotonicMs() < deadlineMs) await timers.sleep(drainPollMs);
 }
 
 /** Creates a named pipe that only its owner can use. */

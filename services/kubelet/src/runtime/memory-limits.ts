@@ -30,7 +30,7 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
   const limited = inventory.runningContainers().filter(([, file]) => limitOf(file) > 0);
   const table = limited.length === 0 ? undefined : await processTable();
   if (table === undefined) return;
-  const enforce = async (group: readonly MemoryUsage[], limitBytes: number) => {
+  const killLargestIfOverLimit = async (group: readonly MemoryUsage[], limitBytes: number) => {
     const [largest] = group.toSorted((a, b) => b.bytes - a.bytes);
     if (largest === undefined || group.reduce((sum, { bytes }) => sum + bytes, 0) <= limitBytes) return false;
     // The sum counts shared pages once per process, so confirm it with the proportional set size.
@@ -45,7 +45,7 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
   for (const [id, file] of limited) {
     const pids = processTreeOf(table, await leaders(id, file)).map(({ pid }) => pid);
     const usage = { id, pids, bytes: await readAnonymousBytes(pids) };
-    const wasKilled = await enforce([usage], limitOf(file));
+    const wasKilled = await killLargestIfOverLimit([usage], limitOf(file));
     const limitBytes = file.config.linux?.podResources?.memoryLimitInBytes ?? 0;
     if (!wasKilled && limitBytes > 0)
       usageByPod.set(file.podSandboxId, {
@@ -53,5 +53,5 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
         containerUsages: [...(usageByPod.get(file.podSandboxId)?.containerUsages ?? []), usage],
       });
   }
-  for (const { containerUsages, limitBytes } of usageByPod.values()) await enforce(containerUsages, limitBytes);
+  for (const { containerUsages, limitBytes } of usageByPod.values()) await killLargestIfOverLimit(containerUsages, limitBytes);
 }

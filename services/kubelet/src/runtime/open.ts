@@ -94,7 +94,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
     const remote = await openRemoteNode({ ...options, socket: options.runtimeSocket });
     return {
       ...remote,
-      handlers: remote.handlers.map((handler) => handlerOf(handler.name, handler.features)),
+      handlers: remote.handlers.map((handler) => describeHandler(handler.name, handler.features)),
       conditions: [],
       podNetwork,
     };
@@ -109,7 +109,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
       runtime: await RuntimeByHandler.open(
         new Map(['', name, defaultHandler].map((handler) => [handler, runtime])),
       ),
-      handlers: [handlerOf(''), handlerOf(name), handlerOf(defaultHandler)],
+      handlers: [describeHandler(''), describeHandler(name), describeHandler(defaultHandler)],
       version,
       conditions: [],
     };
@@ -123,17 +123,17 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
     userNamespaces: hasIdsForPods(userIdCount()),
     recursiveReadOnlyMounts: hasRecursiveReadOnlyMounts(options.machine),
   };
-  const containerHandlers = ['', name, defaultHandler].map((handler) => handlerOf(handler, features));
+  const containerHandlers = ['', name, defaultHandler].map((handler) => describeHandler(handler, features));
   return {
     runtime,
-    handlers: [...containerHandlers, handlerOf('process')],
+    handlers: [...containerHandlers, describeHandler('process')],
     version: `${version}+${ociRuntime}`,
     conditions,
     podNetwork,
   };
 }
 
-const handlerOf = (name: string, features: NodeRuntimeHandler['features'] = {}): NodeRuntimeHandler => ({
+const describeHandler = (name: string, features: NodeRuntimeHandler['features'] = {}): NodeRuntimeHandler => ({
   name,
   features: { recursiveReadOnlyMounts: false, userNamespaces: false, ...features },
 });

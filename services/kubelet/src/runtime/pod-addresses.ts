@@ -20,7 +20,7 @@ export class PodAddresses {
    * Returns the next unused IP without reserving it: the caller must add a sandbox with that IP. Throws
    * RuntimeError if the range is exhausted.
    */
-  free(): string {
+  nextFreeAddress(): string {
     const used = new Set(this.#inUseSources.flatMap((inUse) => inUse()));
     const index = nextAddress(this.#podCidr, used, this.#lastIndex);
     const address = index === undefined ? undefined : addressAt(this.#podCidr, index);

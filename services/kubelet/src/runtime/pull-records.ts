@@ -17,14 +17,14 @@ const anonymousRecord = 'anonymous';
 const recordsMax = 100;
 
 const hashOf = (text: string) => createHash('sha256').update(text).digest('hex');
-const folderOf = ({ rootfs = '', imageRef = '' }: Image) =>
+const recordsFolderOf = ({ rootfs = '', imageRef = '' }: Image) =>
   `${posix.dirname(rootfs)}/pulled/${hashOf(imageRef)}`;
 
 export const credentialsHash = ({ username, password }: AuthConfig): string =>
   hashOf(`${username}:${password}`);
 
 async function recordsOf({ disk }: World, image: Image): Promise<string[]> {
-  return (await disk.exists(folderOf(image))) ? disk.list(folderOf(image)) : [];
+  return (await disk.exists(recordsFolderOf(image))) ? disk.list(recordsFolderOf(image)) : [];
 }
 
 export async function recordPull(world: World, image: Image, auth: AuthConfig | undefined): Promise<void> {
@@ -32,7 +32,7 @@ export async function recordPull(world: World, image: Image, auth: AuthConfig | 
   const records = await recordsOf(world, image);
   if (records.includes(recordName) || records.length >= recordsMax) return;
   // Each record is an empty folder, because creating a folder is safe when several nodes do it concurrently.
-  await world.disk.makeDirectory(`${folderOf(image)}/${recordName}`);
+  await world.disk.makeDirectory(`${recordsFolderOf(image)}/${recordName}`);
 }
 
 /** Adds `pulledWith`, unless the image is public or no pod has pulled it. */

@@ -1,7 +1,7 @@
 import type { Hardware } from '../machine/hardware.adapter.js';
 import type { InterfaceUse, Traffic } from '../machine/interfaces.adapter.js';
 import type { ContainerDetails } from '../runtime/cri-stats.js';
-import { family, type Sample } from './exposition.js';
+import { formatMetricFamily, type Sample } from './exposition.js';
 
 export interface CadvisorContainer extends ContainerDetails {
   readonly id: string;
@@ -94,7 +94,7 @@ const sampleIfDefined = (labels: Labels, value: number | undefined): Sample[] =>
 /** A metric without any value is left out. */
 function metric(name: string, help: string, samples: readonly Sample[]): string[] {
   const type = /_(total|failcnt)$/.test(name) ? 'counter' : 'gauge';
-  return samples.length === 0 ? [] : family(name, type, help, samples);
+  return samples.length === 0 ? [] : formatMetricFamily(name, type, help, samples);
 }
 
 /** Returns the response of `/metrics/cadvisor`, with the names, types and labels of Kubernetes' kubelet. */
@@ -122,10 +122,10 @@ function formatContainerMetrics(metrics: CadvisorMetrics): string[] {
     fs_reads_bytes_total: { device: '' },
     fs_writes_bytes_total: { device: '' },
   };
-  const samplesOf = (extra: Labels | undefined, value: keyof ContainerDetails | ValueGetter) =>
+  const samplesOf = (addedLabels: Labels | undefined, value: keyof ContainerDetails | ValueGetter) =>
     metrics.containers.flatMap((container) => {
       const { id, name, image, namespace, pod } = container;
-      const labels = { container: name, id: `/${id}`, image, name: id, namespace, pod, ...extra };
+      const labels = { container: name, id: `/${id}`, image, name: id, namespace, pod, ...addedLabels };
       return sampleIfDefined(
         labels,
         typeof value === 'string' ? container[value] : value(container, metrics),

@@ -116,7 +116,7 @@ export class StatsCollector {
         cpus: machine.cpus,
         memoryBytes: machine.memoryBytes,
         availableMemoryBytes: isSimulated ? machine.memoryBytes : readMachineUsage().availableMemoryBytes,
-        freeDiskBytes: await this.#freeDisk(dataDirectory),
+        freeDiskBytes: await this.#readFreeDiskBytes(dataDirectory),
       },
       pods,
     };
@@ -138,7 +138,7 @@ export class StatsCollector {
     return cpuNanoCores;
   }
 
-  async #freeDisk(directory: string): Promise<number | undefined> {
+  async #readFreeDiskBytes(directory: string): Promise<number | undefined> {
     try {
       return await this.#dependencies.world.disk.freeBytes(directory);
     } catch (error) {

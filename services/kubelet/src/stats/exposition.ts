@@ -7,7 +7,7 @@ export interface Sample {
  * Formats a metric in Prometheus' text format. In label values, only backslashes, double quotes and newlines
  * are escaped.
  */
-export function family(
+export function formatMetricFamily(
   name: string,
   type: 'counter' | 'gauge',
   help: string,

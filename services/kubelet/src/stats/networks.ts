@@ -19,16 +19,16 @@ export function createPodTrafficReader({
   runtime,
   log,
 }: NetworkDependencies): () => Promise<PodSandboxStats[] | undefined> {
-  let hasFailed = false;
+  let lastReadFailed = false;
   return async () => {
     try {
       const stats = (await runtime.ListPodSandboxStats?.()) ?? [];
-      hasFailed = false;
+      lastReadFailed = false;
       return stats;
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
-      if (!hasFailed) log.warn({ error }, "the runtime does not report the pods' traffic");
-      hasFailed = true;
+      if (!lastReadFailed) log.warn({ error }, "the runtime does not report the pods' traffic");
+      lastReadFailed = true;
       return undefined;
     }
   };

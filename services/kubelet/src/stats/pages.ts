@@ -1,6 +1,6 @@
 import { timestamp } from '@kubelab/api';
 import type { Pressure } from '../runtime/cri-stats.js';
-import { family, type Sample } from './exposition.js';
+import { formatMetricFamily, type Sample } from './exposition.js';
 import { nodeUsage, type StatsSnapshot, totalUsage, type Usage } from './snapshot.js';
 
 /**
@@ -72,14 +72,14 @@ export function resourceMetrics(snapshot: StatsSnapshot): string {
     labeledUsages.map(({ labels, use }) => ({ labels, value: use.memoryBytes }));
   const startTimeSamples = containers.map(({ labels, use }) => ({ labels, value: use.startedAtMs / 1000 }));
   return [
-    ...family('container_cpu_usage_seconds_total', 'counter', 'CPU time of a container.', cpuSamplesOf(containers)),
-    ...family('container_memory_working_set_bytes', 'gauge', 'Memory of a container.', memorySamplesOf(containers)),
-    ...family('container_start_time_seconds', 'gauge', 'When a container started.', startTimeSamples),
-    ...family('node_cpu_usage_seconds_total', 'counter', 'CPU time of the node.', cpuSamplesOf(node)),
-    ...family('node_memory_working_set_bytes', 'gauge', 'Memory of the node.', memorySamplesOf(node)),
-    ...family('pod_cpu_usage_seconds_total', 'counter', 'CPU time of a pod.', cpuSamplesOf(pods)),
-    ...family('pod_memory_working_set_bytes', 'gauge', 'Memory of a pod.', memorySamplesOf(pods)),
-    ...family('resource_scrape_error', 'gauge', '1 when the figures could not be measured.', [
+    ...formatMetricFamily('container_cpu_usage_seconds_total', 'counter', 'CPU time of a container.', cpuSamplesOf(containers)),
+    ...formatMetricFamily('container_memory_working_set_bytes', 'gauge', 'Memory of a container.', memorySamplesOf(containers)),
+    ...formatMetricFamily('container_start_time_seconds', 'gauge', 'When a container started.', startTimeSamples),
+    ...formatMetricFamily('node_cpu_usage_seconds_total', 'counter', 'CPU time of the node.', cpuSamplesOf(node)),
+    ...formatMetricFamily('node_memory_working_set_bytes', 'gauge', 'Memory of the node.', memorySamplesOf(node)),
+    ...formatMetricFamily('pod_cpu_usage_seconds_total', 'counter', 'CPU time of a pod.', cpuSamplesOf(pods)),
+    ...formatMetricFamily('pod_memory_working_set_bytes', 'gauge', 'Memory of a pod.', memorySamplesOf(pods)),
+    ...formatMetricFamily('resource_scrape_error', 'gauge', '1 when the figures could not be measured.', [
       { labels: {}, value: 0 },
     ]),
     '',
@@ -92,27 +92,27 @@ export function kubeletMetrics({ nodeName, kubelet, pods }: StatsSnapshot): stri
   const containers = pods.reduce((sum, pod) => sum + pod.containers.length, 0);
   const single = (value: number, labels = {}) => [{ labels, value }];
   return [
-    ...family('kubelet_node_name', 'gauge', "The node's name.", single(1, { node: nodeName })),
-    ...family('kubelet_running_pods', 'gauge', 'Pods with a running container.', single(runningPodCount)),
-    ...family(
+    ...formatMetricFamily('kubelet_node_name', 'gauge', "The node's name.", single(1, { node: nodeName })),
+    ...formatMetricFamily('kubelet_running_pods', 'gauge', 'Pods with a running container.', single(runningPodCount)),
+    ...formatMetricFamily(
       'kubelet_running_containers',
       'gauge',
       'Containers by state.',
       single(containers, { container_state: 'running' }),
     ),
-    ...family(
+    ...formatMetricFamily(
       'process_cpu_seconds_total',
       'counter',
       'CPU time of the kubelet.',
       single(toSeconds(kubelet.cpuNanoSeconds)),
     ),
-    ...family(
+    ...formatMetricFamily(
       'process_resident_memory_bytes',
       'gauge',
       'Memory of the kubelet.',
       single(kubelet.memoryBytes),
     ),
-    ...family(
+    ...formatMetricFamily(
       'process_start_time_seconds',
       'gauge',
       'When the kubelet started.',

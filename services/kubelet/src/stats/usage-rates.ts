@@ -61,13 +61,13 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
   const { previousCounters, now, initialSamples } = input;
   const elapsedSeconds = previousCounters === undefined ? undefined : (now.atMs - previousCounters.atMs) / 1_000;
   const toCores = (nanoSeconds: number) => (elapsedSeconds === undefined ? undefined : nanoSeconds / 1e9 / elapsedSeconds);
-  const earlier = new Map(
+  const previousCpu = new Map(
     previousCounters?.snapshot.pods.flatMap(({ containers }) =>
       containers.map(({ id, cpuNanoSeconds }) => [id, cpuNanoSeconds]),
     ),
   );
   const restarts = restartsOf(previousCounters, now);
-  const finished = new Set(input.pods.filter(isFinished).map(({ metadata }) => metadata.uid));
+  const finishedUids = new Set(input.pods.filter(isFinished).map(({ metadata }) => metadata.uid));
   const podsByUid = new Map(
     [...initialSamples.map(({ pod }) => pod), ...input.podIdentities].map((pod) => [pod.uid, pod]),
   );
@@ -84,7 +84,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
     // A pod that waits for a restart uses nothing. If a container runs and is not measured, the usage is
     // unknown.
     const isAwaitingRestart =
-      hasRun && !finished.has(uid) && !now.containers.some((status) => isRunningIn(uid, status));
+      hasRun && !finishedUids.has(uid) && !now.containers.some((status) => isRunningIn(uid, status));
     if (used.length === 0 && restarted === 0 && !isAwaitingRestart) return [];
     const interfacesOf = ({ networks }: Counters) =>
       networks?.find((pod) => pod.podSandboxId === uid)?.interfaces;
@@ -92,7 +92,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
     const values = {
       // The CPU time of an exited process is lost unless its parent waited for it, so the counter may fall.
       cpu: toCores(
-        sum(used.map(({ id, cpuNanoSeconds }) => Math.max(0, cpuNanoSeconds - (earlier.get(id) ?? 0)))),
+        sum(used.map(({ id, cpuNanoSeconds }) => Math.max(0, cpuNanoSeconds - (previousCpu.get(id) ?? 0)))),
       ),
       memory:
         runningContainers.length > 0
@@ -176,12 +176,12 @@ function restartsOf(previousCounters: Counters | undefined, now: Counters): Map<
     const latest = containers.toSorted((a, b) => a.attempt - b.attempt);
     return new Map(latest.map((status) => [`${status.podSandboxId} ${status.name}`, status]));
   };
-  const earlier = latestAttemptsOf(previousCounters?.containers ?? []);
+  const previousAttempts = latestAttemptsOf(previousCounters?.containers ?? []);
   const restarts = new Map<string, number>();
   for (const [key, { podSandboxId, attempt, createdAtMs }] of latestAttemptsOf(now.containers)) {
     const wasRestartedByThisKubelet = attempt > 0 && createdAtMs >= now.snapshot.kubelet.startedAtMs;
     const count =
-      previousCounters === undefined ? Number(wasRestartedByThisKubelet) : attempt - (earlier.get(key)?.attempt ?? 0);
+      previousCounters === undefined ? Number(wasRestartedByThisKubelet) : attempt - (previousAttempts.get(key)?.attempt ?? 0);
     restarts.set(podSandboxId, (restarts.get(podSandboxId) ?? 0) + Math.max(0, count));
   }
   return restarts;

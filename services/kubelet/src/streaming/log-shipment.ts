@@ -61,7 +61,7 @@ class Shipment {
   readonly #dependencies: ShipmentDependencies;
   readonly #stream: WireStream;
   readonly #tails = new Map<string, Tail>();
-  readonly #due = new Set<Tail>();
+  readonly #dueTails = new Set<Tail>();
   #wake: () => void = () => {};
   #isClosed = false;
 
@@ -108,25 +108,25 @@ class Shipment {
   }
 
   #markDue(tail: Tail): void {
-    this.#due.add(tail);
+    this.#dueTails.add(tail);
     this.#wake();
   }
 
   async #sendLoop(): Promise<void> {
     while (!this.#isClosed) {
-      if (this.#due.size === 0)
+      if (this.#dueTails.size === 0)
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
         });
       if (!this.#isClosed) await this.#dependencies.world.timers.sleep(roundMs);
-      const finished = new Set<Tail>();
+      const caughtUpTails = new Set<Tail>();
       for (let chunkIndex = 0; chunkIndex < chunksPerRoundMax; chunkIndex++)
-        for (const tail of [...this.#due].filter((due) => !finished.has(due))) {
+        for (const tail of [...this.#dueTails].filter((dueTail) => !caughtUpTails.has(dueTail))) {
           await this.#stream.writable();
           if (this.#isClosed) return;
-          this.#due.delete(tail);
-          if (await this.#trySendChunk(tail)) finished.add(tail);
-          else this.#due.add(tail);
+          this.#dueTails.delete(tail);
+          if (await this.#trySendChunk(tail)) caughtUpTails.add(tail);
+          else this.#dueTails.add(tail);
           if (this.#isClosed) stopWatching(tail);
         }
     }

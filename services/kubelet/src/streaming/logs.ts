@@ -36,7 +36,7 @@ export function parseLogOptions(head: unknown, nowMs: number): LogOptions {
     const value = propertiesOf(head)[name];
     return value === undefined || value === null || value === '' ? undefined : String(value);
   };
-  const flag = (name: string) => ['true', '1'].includes(readField(name) ?? '');
+  const readFlag = (name: string) => ['true', '1'].includes(readField(name) ?? '');
   const readInteger = (name: string): number | undefined => {
     const text = readField(name);
     if (text !== undefined && !/^\d+$/.test(text))
@@ -55,9 +55,9 @@ export function parseLogOptions(head: unknown, nowMs: number): LogOptions {
     pod: readField('pod') ?? '',
     uid: readField('uid') ?? '',
     container: readField('container') ?? '',
-    follow: flag('follow'),
-    previous: flag('previous'),
-    timestamps: flag('timestamps'),
+    follow: readFlag('follow'),
+    previous: readFlag('previous'),
+    timestamps: readFlag('timestamps'),
     sinceMs: sinceSeconds === undefined ? sinceTimeMs : nowMs - sinceSeconds * 1000,
     tailLines: readInteger('tailLines'),
     limitBytes: readInteger('limitBytes') ?? Number.POSITIVE_INFINITY,
@@ -86,17 +86,17 @@ export async function selectRun(
     .filter((run) => run.name === container && run.state !== 'CONTAINER_CREATED')
     .sort((a, b) => b.attempt - a.attempt);
   const [latest, previousRun] = runs;
-  const fail = (text: string) => new WireError('invalidArgument', text);
+  const invalidArgumentError = (text: string) => new WireError('invalidArgument', text);
   if (previous) {
     // While the container waits for its restart, the run that has exited is
     // already the previous one (lastState).
     const run = waitingReason !== undefined && latest?.state === 'CONTAINER_EXITED' ? latest : previousRun;
     if (run !== undefined) return run;
-    throw fail(`previous terminated container "${container}" in pod "${pod}" not found`);
+    throw invalidArgumentError(`previous terminated container "${container}" in pod "${pod}" not found`);
   }
   if (latest !== undefined) return latest;
   const reason = waitingReason ?? 'ContainerCreating';
-  throw fail(
+  throw invalidArgumentError(
     `container "${container}" in pod "${pod}" is waiting to start: ${waitingTexts[reason] ?? reason}`,
   );
 }

@@ -14,11 +14,11 @@ export function varLogReader(world: World, listFiles: () => Promise<ReadonlyMap<
     const files = await listFiles();
     const file = files.get(path);
     if (file !== undefined) return readFileTail(world, file);
-    const folder = path === '' ? '' : `${path}/`;
+    const folderPrefix = path === '' ? '' : `${path}/`;
     const pathsInFolder = [...podLogFolders.map((name) => `${name}/`), ...files.keys()].filter((entryPath) =>
-      entryPath.startsWith(folder),
+      entryPath.startsWith(folderPrefix),
     );
-    const childNames = pathsInFolder.flatMap((entryPath) => /^[^/]+\/?/.exec(entryPath.slice(folder.length))?.[0] ?? []);
+    const childNames = pathsInFolder.flatMap((entryPath) => /^[^/]+\/?/.exec(entryPath.slice(folderPrefix.length))?.[0] ?? []);
     return pathsInFolder.length === 0 ? undefined : [...new Set(childNames)].sort();
   };
 }

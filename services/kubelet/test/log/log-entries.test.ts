@@ -4,15 +4,15 @@ import { contentBytesMax, encodeEntries, logTime, parseEntries, tailOffset } fro
 const toBytes = (text: string) => new TextEncoder().encode(text);
 const toText = (data: Uint8Array) => new TextDecoder().decode(data);
 const time = logTime(Date.UTC(2026, 0, 2, 3, 4, 5, 678));
-const encoded = (content: string) =>
+const encodeStdout = (content: string) =>
   new Uint8Array(Buffer.concat(encodeEntries('stdout', time, toBytes(content))));
 
 t.test('log entries have the format of CRI: time, stream, partial or full, text', (t) => {
   t.equal(time, '2026-01-02T03:04:05.678000000Z');
-  t.equal(toText(encoded('one\n\ntwo')), `${time} stdout F one\n${time} stdout F \n${time} stdout P two\n`);
-  const errors = Buffer.concat(encodeEntries('stderr', time, toBytes('x\n')));
-  t.equal(toText(errors), `${time} stderr F x\n`);
-  t.match(parseEntries(errors).entries, [{ time, stream: 'stderr', endsLine: true }]);
+  t.equal(toText(encodeStdout('one\n\ntwo')), `${time} stdout F one\n${time} stdout F \n${time} stdout P two\n`);
+  const stderrLog = Buffer.concat(encodeEntries('stderr', time, toBytes('x\n')));
+  t.equal(toText(stderrLog), `${time} stderr F x\n`);
+  t.match(parseEntries(stderrLog).entries, [{ time, stream: 'stderr', endsLine: true }]);
   t.end();
 });
 
@@ -20,13 +20,13 @@ t.test('output is decoded to the same bytes, however it is split', (t) => {
   const output = `a\n\n${'long'.repeat(contentBytesMax)}\r\n${'x'.repeat(contentBytesMax)}\nend without end`;
   for (const size of [1, 7, 1_000, output.length]) {
     let log = '';
-    for (let offset = 0; offset < output.length; offset += size) log += toText(encoded(output.slice(offset, offset + size)));
+    for (let offset = 0; offset < output.length; offset += size) log += toText(encodeStdout(output.slice(offset, offset + size)));
     const { entries, bytes: used } = parseEntries(toBytes(log));
     t.equal(used, log.length);
     t.equal(entries.map(({ content }) => toText(content)).join(''), output);
   }
-  const half = encoded('one\ntwo\n').subarray(0, -1);
-  t.equal(parseEntries(half).entries.length, 1, 'an entry that is being written is left for later');
+  const truncatedLog = encodeStdout('one\ntwo\n').subarray(0, -1);
+  t.equal(parseEntries(truncatedLog).entries.length, 1, 'an entry that is being written is left for later');
   t.end();
 });
 
@@ -48,7 +48,7 @@ t.test("containerd's shorter or non-UTC timestamps are normalized", (t) => {
 });
 
 t.test('tail counts lines, not log entries', (t) => {
-  const log = Buffer.concat([encoded('a\nb'), encoded('b\nc'), encoded('c')]);
+  const log = Buffer.concat([encodeStdout('a\nb'), encodeStdout('b\nc'), encodeStdout('c')]);
   // Returns the text of the last `count` lines, and how many lines remain to be found in the previous file.
   const readTail = (count: number, isNewestFile = true) => {
     const { offset, remainingLines } = tailOffset(log, count, isNewestFile);

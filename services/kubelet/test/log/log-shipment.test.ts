@@ -16,7 +16,7 @@ import { type ContainerLog, RemovedLogs } from '../../src/streaming/removed-logs
 import { eventually, log, shellPod, world } from '../cluster.js';
 import { LogCollector, linesOf } from './log-collector.js';
 
-const entries = (stream: LogStream, text: string, timeMs = 1_000) =>
+const encodeLog = (stream: LogStream, text: string, timeMs = 1_000) =>
   Buffer.concat(encodeEntries(stream, logTime(timeMs), Buffer.from(text, 'latin1')));
 
 function logOf(pod: string, path = `/${pod}/log`): ContainerLog {
@@ -96,16 +96,16 @@ function simulatedNode({ isWatched = true } = {}) {
     setState,
     wait: (delayMs: number) => runToCompletion(nodeWorld.timers.sleep(delayMs)),
     write: (pod: string, text: string, part = 0) =>
-      runToCompletion(append(pod, entries('stdout', text, nodeWorld.clock.nowMs()), part)),
+      runToCompletion(append(pod, encodeLog('stdout', text, nodeWorld.clock.nowMs()), part)),
   };
 }
 
 t.test('stdout and stderr lines are reassembled correctly wherever reading resumes', (t) => {
   const pieces = ['stdout a', 'stderr x', 'stdout b\nc', 'stderr y\nz', 'stdout \xff\r\n\n', 'stderr \n'];
   const data = Buffer.concat(
-    pieces.map((piece) => entries(piece[3] === 'o' ? 'stdout' : 'stderr', piece.slice(7))),
+    pieces.map((piece) => encodeLog(piece[3] === 'o' ? 'stdout' : 'stderr', piece.slice(7))),
   );
-  const expected = ['o ab', 'e xy', 'o c\xff', 'o ', 'e z'];
+  const expectedLines = ['o ab', 'e xy', 'o c\xff', 'o ', 'e z'];
   for (let splitOffset = 0; splitOffset <= data.length; splitOffset += 7) {
     const lines: string[] = [];
     let position = '';
@@ -115,7 +115,7 @@ t.test('stdout and stderr lines are reassembled correctly wherever reading resum
       lines.push(...linesOf(joiner.take()?.payload));
       position = joiner.position;
     }
-    if (lines.join() !== expected.join()) t.strictSame(lines, expected, `cut at ${splitOffset}`);
+    if (lines.join() !== expectedLines.join()) t.strictSame(lines, expectedLines, `cut at ${splitOffset}`);
   }
   t.pass('resuming works at every entry');
   t.end();
@@ -130,7 +130,7 @@ t.test("containerd's times, endless lines and damaged entries", (t) => {
   const { payload, fromMs, toMs } = joiner.take() ?? {};
   t.strictSame(linesOf(payload), ['e zone', 'o ', 'o rest']);
   t.strictSame([fromMs, toMs], [Date.UTC(2026, 0, 2, 3, 4, 5, 670), Date.UTC(2026, 0, 2, 3, 4, 6)]);
-  joiner.read(entries('stdout', `${'x'.repeat(2 * lineBytesMax + 5)}\n`), 0);
+  joiner.read(encodeLog('stdout', `${'x'.repeat(2 * lineBytesMax + 5)}\n`), 0);
   t.strictSame(
     linesOf(joiner.take()?.payload).map(({ length }) => length - 2),
     [lineBytesMax, lineBytesMax, 5],
@@ -140,7 +140,7 @@ t.test("containerd's times, endless lines and damaged entries", (t) => {
 
 t.test('a long line is split into marked parts of whole characters, wherever reading resumes', async (t) => {
   const text = `x${'€😀é'.repeat(20_000)}`;
-  const data = entries('stderr', Buffer.from(`${text}\n`).toString('latin1'));
+  const data = encodeLog('stderr', Buffer.from(`${text}\n`).toString('latin1'));
   const parts: string[] = [];
   for (let end = 0, position = ''; end < data.length + 9_000; end += 9_000) {
     const joiner = new LineJoiner(position);
@@ -252,8 +252,8 @@ t.test('only operators may read the logs', (t) => {
 t.test(
   'logs of removed containers outlive the kubelet, and beyond 64 MiB the largest log is trimmed',
   async (t) => {
-    const directory = t.testdir({ small: { log: { 0: entries('stdout', 'kept\n') } }, large: { log: {} } });
-    const part = entries('stdout', `${'x'.repeat(9_999)}\n`.repeat(2_300));
+    const directory = t.testdir({ small: { log: { 0: encodeLog('stdout', 'kept\n') } }, large: { log: {} } });
+    const part = encodeLog('stdout', `${'x'.repeat(9_999)}\n`.repeat(2_300));
     for (const name of ['0', '1', '2']) writeFileSync(`${directory}/large/log/${name}`, part);
     const logsBeforeRestart = new RemovedLogs(world, log, `${directory}/removed`);
     for (const pod of ['small', 'large']) await logsBeforeRestart.add(logOf(pod, `${directory}/${pod}/log`));

@@ -34,7 +34,7 @@ async function killWriter(dataDirectory: string): Promise<void> {
 async function startWriter(t: Test) {
   const dataDirectory = freshDirectory();
   const writer = new LogWriterProcess({ world, log, dataDirectory, nodePath: process.execPath });
-  await writer.ensure();
+  await writer.ensureRunning();
   t.teardown(async () => {
     await stopLogWriter(world, dataDirectory);
     rmSync(dataDirectory, { recursive: true });
@@ -51,16 +51,16 @@ async function startWriter(t: Test) {
       detached: true,
       stdio: 'ignore',
     });
-    const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
-    return { directory, ended };
+    const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()));
+    return { directory, exited };
   };
   return { dataDirectory, writer, runContainer };
 }
 
 t.test('after a container exits, its log has the complete output, separated by stream', async (t) => {
   const { runContainer } = await startWriter(t);
-  const { directory, ended } = runContainer('echo one; echo two >/dev/stderr; echo three >/dev/stdout; printf four');
-  await ended;
+  const { directory, exited } = runContainer('echo one; echo two >/dev/stderr; echo three >/dev/stdout; printf four');
+  await exited;
   await waitUntilDrained(directory);
   const reader = new LogReader(world, `${directory}/log`);
   t.teardown(() => reader.close());
@@ -79,8 +79,8 @@ t.test('after a container exits, its log has the complete output, separated by s
 
 t.test('environment variables of the container and its shim are separate', async (t) => {
   const { runContainer } = await startWriter(t);
-  const { directory, ended } = runContainer('echo "$PATH $shim $dir"; exit 3', { PATH: '/nowhere', dir: 'mine' });
-  await ended;
+  const { directory, exited } = runContainer('echo "$PATH $shim $dir"; exit 3', { PATH: '/nowhere', dir: 'mine' });
+  await exited;
   t.equal(Buffer.from(await world.disk.readFile(`${directory}/exit`)).toString(), '3');
   await waitUntilDrained(directory);
   t.equal(await logTail(world, `${directory}/log`, 1), '/nowhere  mine\n');
@@ -89,7 +89,7 @@ t.test('environment variables of the container and its shim are separate', async
 t.test('when a log writer is killed, another one continues without losing lines', async (t) => {
   const { dataDirectory, writer, runContainer } = await startWriter(t);
   const triggerFile = `${dataDirectory}/go`;
-  const { directory, ended } = runContainer(
+  const { directory, exited } = runContainer(
     `echo before; while [ ! -e ${triggerFile} ]; do sleep 0.02; done; echo after`,
   );
   const readLog = () => logTail(world, `${directory}/log`, 10);
@@ -98,8 +98,8 @@ t.test('when a log writer is killed, another one continues without losing lines'
   const secondContainer = runContainer('echo said while nobody wrote');
   appendFileSync(triggerFile, '');
   await world.timers.sleep(200);
-  await writer.ensure();
-  await Promise.all([ended, secondContainer.ended]);
+  await writer.ensureRunning();
+  await Promise.all([exited, secondContainer.exited]);
   await Promise.all([directory, secondContainer.directory].map(waitUntilDrained));
   t.equal(await readLog(), 'before\nafter\n');
   t.equal(await logTail(world, `${secondContainer.directory}/log`, 10), 'said while nobody wrote\n');
@@ -112,7 +112,7 @@ t.test('a new log writer removes the pipes of a container that exited as the old
   mkdirSync(directory, { recursive: true });
   execFileSync('mkfifo', ['stdout', 'stderr'], { cwd: directory });
   appendFileSync(`${directory}/piped`, '');
-  await writer.ensure();
+  await writer.ensureRunning();
   await waitUntilDrained(directory);
   t.strictSame(readdirSync(directory), ['log', 'piped']);
 });
@@ -120,8 +120,8 @@ t.test('a new log writer removes the pipes of a container that exited as the old
 t.test('a full log is rotated; readers follow, and the oldest files are deleted', async (t) => {
   const { runContainer } = await startWriter(t);
   const lineCount = 130_000;
-  const { directory, ended } = runContainer(`seq -f '%099g' ${lineCount}`);
-  await ended;
+  const { directory, exited } = runContainer(`seq -f '%099g' ${lineCount}`);
+  await exited;
   await waitUntilDrained(directory);
   t.strictSame(readdirSync(`${directory}/log`), ['0', '1']);
   const reader = new LogReader(world, `${directory}/log`);
@@ -138,7 +138,7 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
   t.strictSame([Number(tailLines[0]), tailLines.length], [2, lineCount]);
   const written = 4_000;
   const verboseContainer = runContainer(`seq -f '%016000g' ${written}`);
-  await verboseContainer.ended;
+  await verboseContainer.exited;
   await waitUntilDrained(verboseContainer.directory);
   const retainedFiles = readdirSync(`${verboseContainer.directory}/log`).map((name) =>
     readFileSync(`${verboseContainer.directory}/log/${name}`),

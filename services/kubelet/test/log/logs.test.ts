@@ -15,7 +15,7 @@ import {
   world,
 } from '../cluster.js';
 
-const emptyRun = {
+const baseStatus = {
   id: 'c',
   podSandboxId: 'p',
   name: 'main',
@@ -37,14 +37,14 @@ t.test('--previous finds the exited container even if its back-off ends during t
   const entries = encodeEntries('stdout', logTime(0), new TextEncoder().encode('first\n'));
   await world.disk.writeFileAtomic(`${logPath}/0`, Buffer.concat(entries));
   let waitingReason: string | undefined = 'CrashLoopBackOff';
-  const exited = { ...emptyRun, attempt: 0, state: 'CONTAINER_EXITED' as const, logPath };
+  const exitedStatus = { ...baseStatus, attempt: 0, state: 'CONTAINER_EXITED' as const, logPath };
   const runtime = {
     ListContainers: async () => {
       await world.timers.sleep(1);
       waitingReason = undefined;
-      return [exited];
+      return [exitedStatus];
     },
-    ContainerStatus: async () => exited,
+    ContainerStatus: async () => exitedStatus,
   };
   const previous = await queryLogs({ runtime, waitingOf: () => waitingReason }, 'crashes', { previous: 'true' });
   t.strictSame(previous, { text: 'first\n', error: undefined });

@@ -13,7 +13,7 @@ interface FixtureOptions {
 const image = 'busybox';
 const sleep = ['sleep', '60'];
 const items = () => [{ key: 'key', path: 'key' }];
-const fieldRef = () => ({ fieldPath: 'metadata.name' });
+const createFieldRef = () => ({ fieldPath: 'metadata.name' });
 
 /**
  * The fixture of pod-fields.test.ts. Returns pod specs, by pod name, that together use every supported type
@@ -78,7 +78,7 @@ function mainContainer({ isResized }: FixtureOptions): Container {
     ],
     env: [
       { name: 'A' },
-      { name: 'B', valueFrom: { fieldRef: fieldRef() } },
+      { name: 'B', valueFrom: { fieldRef: createFieldRef() } },
       { name: 'C', valueFrom: { resourceFieldRef: { resource: 'limits.cpu' } } },
       { name: 'D', valueFrom: { configMapKeyRef: missingKeyRef() } },
       { name: 'E', valueFrom: { secretKeyRef: missingKeyRef() } },
@@ -93,7 +93,7 @@ function mainContainer({ isResized }: FixtureOptions): Container {
 function probedContainers({ port }: FixtureOptions): Container[] {
   const httpGet = { port: 'web', httpHeaders: [{ name: 'A', value: 'b' }] };
   const ports = [{ name: 'web', containerPort: port }];
-  const failing = { exec: { command: ['false'] }, failureThreshold: 1 };
+  const failingProbe = { exec: { command: ['false'] }, failureThreshold: 1 };
   return [
     {
       name: 'http',
@@ -108,14 +108,14 @@ function probedContainers({ port }: FixtureOptions): Container[] {
       image,
       command: sleep,
       readinessProbe: { grpc: { port } },
-      livenessProbe: failing,
+      livenessProbe: failingProbe,
       lifecycle: {},
     },
   ];
 }
 
 function volumesOf({ directory }: FixtureOptions): Volume[] {
-  const downwardAPI = () => ({ items: [{ path: 'name', fieldRef: fieldRef() }] });
+  const downwardAPI = () => ({ items: [{ path: 'name', fieldRef: createFieldRef() }] });
   const labelSelector = { matchExpressions: [{ key: 'a', operator: 'NotIn', values: ['b'] }] };
   const sources = [
     { configMap: { name: 'source', items: items() } },

@@ -140,15 +140,15 @@ function fieldName(type: string, field: string): string {
   return `${isShared ? 'Container' : short}.${field}`;
 }
 
-function fieldsBelow(type: FieldType, fieldNames = new Set<string>()): Set<string> {
-  if (type.is === 'list' || type.is === 'map') return fieldsBelow(type.of, fieldNames);
+function collectFields(type: FieldType, fieldNames = new Set<string>()): Set<string> {
+  if (type.is === 'list' || type.is === 'map') return collectFields(type.of, fieldNames);
   if (type.is === 'object')
     for (const field of objectType(type.name).values()) {
       if (isAlphaField(type.name, field)) continue; // Alpha fields are never stored.
       const name = fieldName(type.name, field.name);
       fieldNames.add(name);
       if (!(name in handledElsewhere) && !(name in rejectedFields) && !(name in unenforced))
-        fieldsBelow(field.type, fieldNames);
+        collectFields(field.type, fieldNames);
     }
   return fieldNames;
 }
@@ -168,14 +168,14 @@ function trackReads<T>(value: T, type: FieldType, accessedFields: Set<string>): 
     if (field !== undefined) Reflect.set(value, name, trackReads(fieldValue, field.type, accessedFields));
   }
   // Spread and JSON.stringify ask for the descriptor of each key before they get its value.
-  const enumerated = new Set<string | symbol>();
+  const enumeratedKeys = new Set<string | symbol>();
   return new Proxy(value, {
     getOwnPropertyDescriptor: (target, key) => {
-      enumerated.add(key);
+      enumeratedKeys.add(key);
       return Reflect.getOwnPropertyDescriptor(target, key);
     },
     get: (target, key) => {
-      if (!enumerated.delete(key) && typeof key === 'string') accessedFields.add(fieldName(type.name, key));
+      if (!enumeratedKeys.delete(key) && typeof key === 'string') accessedFields.add(fieldName(type.name, key));
       return Reflect.get(target, key);
     },
   });
@@ -234,7 +234,7 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
   t.teardown(() => server.close());
   const port = listeningPort(server);
   const type = { is: 'object', name: `${coreTypePrefix}PodSpec` } as const;
-  const allFields = fieldsBelow(type);
+  const allFields = collectFields(type);
   t.ok(allFields.size > 250, 'the schema is found');
   const listed = [
     ...Object.keys(handledElsewhere),

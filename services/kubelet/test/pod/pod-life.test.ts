@@ -15,13 +15,13 @@ const mainStatus = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0]
 const conditionOf = (pod: Pod | undefined, type: string) =>
   pod?.status?.conditions?.find((condition) => condition.type === type);
 const createContainer = (overrides: object = {}) => ({ name: 'main', image: 'web', ...overrides });
-const exec = (command: string) => ({ exec: { command: [command] } });
+const execAction = (command: string) => ({ exec: { command: [command] } });
 
 t.test('init containers run in sequence and sidecars keep running; then app containers start', async (t) => {
   const kubelet = virtualKubelet();
   const initContainers = [
     { name: 'one', image: 'x' },
-    { name: 'side', image: 'x', restartPolicy: 'Always', startupProbe: { ...exec('up'), periodSeconds: 2 } },
+    { name: 'side', image: 'x', restartPolicy: 'Always', startupProbe: { ...execAction('up'), periodSeconds: 2 } },
     { name: 'two', image: 'x' },
   ];
   let probeCount = 0;
@@ -57,12 +57,12 @@ t.test('init containers run in sequence and sidecars keep running; then app cont
 t.test('a failed init container restarts with back-off; with Never the pod fails', async (t) => {
   const kubelet = virtualKubelet();
   const initContainers = [{ name: 'setup', image: 'x' }];
-  const fails = {
+  const failureAnnotations = {
     ...hollowAnnotation('run-duration', '1s', 'setup'),
     ...hollowAnnotation('exit-code', '1', 'setup'),
   };
-  kubelet.addPod('again', { initContainers }, fails);
-  kubelet.addPod('never', { initContainers, restartPolicy: 'Never' }, fails);
+  kubelet.addPod('again', { initContainers }, failureAnnotations);
+  kubelet.addPod('never', { initContainers, restartPolicy: 'Never' }, failureAnnotations);
   await kubelet.advanceTime(20_000);
   t.equal(kubelet.pod('never')?.status?.phase, 'Failed');
   t.match(kubelet.pod('again')?.status, {
@@ -135,8 +135,8 @@ t.test('an exit is recorded even if the first status of the pod is already Faile
   const originalStart = kubelet.runtime.StartContainer.bind(kubelet.runtime);
   // Delay the start call, so that the container exits before the first status write.
   kubelet.runtime.StartContainer = (id) => originalStart(id).then(() => kubelet.world.timers.sleep(2_000));
-  const exit = { ...hollowAnnotation('run-duration', '1s'), ...hollowAnnotation('exit-code', '3') };
-  kubelet.addPod('job', { restartPolicy: 'Never', containers: [{ name: 'main', image: 'a' }] }, exit);
+  const exitAnnotations = { ...hollowAnnotation('run-duration', '1s'), ...hollowAnnotation('exit-code', '3') };
+  kubelet.addPod('job', { restartPolicy: 'Never', containers: [{ name: 'main', image: 'a' }] }, exitAnnotations);
   await kubelet.advanceTime(5_000);
   t.equal(kubelet.pod('job')?.status?.phase, 'Failed');
   t.equal(recordedSteps().filter(({ args }) => args[0].kind === 'container.crashed').length, 1);
@@ -168,12 +168,12 @@ t.test('probes honor their thresholds and the probe-level termination grace peri
   kubelet.runtime.execHandlers.set('live', () => (live ? { ...failedExec, exitCode: 0 } : failedExec));
   kubelet.runtime.execHandlers.set('ready', () => (isReady ? { ...failedExec, exitCode: 0 } : failedExec));
   const livenessProbe = {
-    ...exec('live'),
+    ...execAction('live'),
     periodSeconds: 5,
     failureThreshold: 2,
     terminationGracePeriodSeconds: 7,
   };
-  const readinessProbe = { ...exec('ready'), periodSeconds: 2, successThreshold: 2 };
+  const readinessProbe = { ...execAction('ready'), periodSeconds: 2, successThreshold: 2 };
   kubelet.addPod('web', { containers: [createContainer({ livenessProbe, readinessProbe })] });
   await kubelet.advanceTime(10_000);
   t.match(conditionOf(kubelet.pod('web'), 'Ready'), { status: 'False', reason: 'ContainersNotReady' });
@@ -322,7 +322,7 @@ const restartAll = (operator: string, exitCode: number) => ({
 t.test('RestartAllContainers restarts containers in order, even across a kubelet restart', async (t) => {
   const kubelet = virtualKubelet();
   const sidecar = createContainer({ name: 'side', restartPolicy: 'Always', ...restartAll('NotIn', 7) });
-  const containers = [createContainer({ lifecycle: { preStop: exec('bye') } }), createContainer({ name: 'short' })];
+  const containers = [createContainer({ lifecycle: { preStop: execAction('bye') } }), createContainer({ name: 'short' })];
   kubelet.addPod(
     'job',
     { restartPolicy: 'Never', initContainers: [createContainer({ name: 'init' }), sidecar], containers },
@@ -372,7 +372,7 @@ t.test('a restarted kubelet keeps pods ready until a probe fails, from 1.35 on',
   for (const version of [oldestVersion, newestVersion]) {
     const kubelet = virtualKubelet(undefined, version);
     kubelet.addPod('web', {
-      containers: [createContainer({ readinessProbe: { ...exec('ready'), periodSeconds: 2 } })],
+      containers: [createContainer({ readinessProbe: { ...execAction('ready'), periodSeconds: 2 } })],
     });
     await kubelet.advanceTime(1_000);
     kubelet.runtime.execHandlers.set('ready', () => failedExec);

@@ -15,8 +15,8 @@ t.test('status updates and events carry the trace ID of the request that created
   await eventually('it runs', () => main(api.pod('traced'))?.state?.running !== undefined);
   const [status] = api.writes.filter(({ request }) => request.path.endsWith('/status'));
   t.equal(status?.request.trace?.split('-')[1], trace.split('-')[1]);
-  const [event] = api.writes.filter(({ body }) => body.kind === 'Event');
-  t.equal(event?.request.trace?.split('-')[1], trace.split('-')[1]);
+  const [eventWrite] = api.writes.filter(({ body }) => body.kind === 'Event');
+  t.equal(eventWrite?.request.trace?.split('-')[1], trace.split('-')[1]);
 });
 
 t.test('a restarted kubelet finds running containers, and reports exits that it missed', async (t) => {
@@ -35,13 +35,13 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
   const [sandbox] = (await firstKubelet.runtime.ListPodSandbox()).filter(({ name }) => name === 'ends');
   t.ok(sandbox);
   await world.disk.writeFileAtomic(`${sandbox?.directory}/end`, '');
-  const exit = `${sandbox?.directory}/containers/main_0/exit`;
-  while (!(await world.disk.exists(exit))) await world.timers.sleep(25);
+  const exitFile = `${sandbox?.directory}/containers/main_0/exit`;
+  while (!(await world.disk.exists(exitFile))) await world.timers.sleep(25);
 
   const restartedKubelet = await startKubelet(directory, api);
   t.teardown(() => restartedKubelet.destroy());
-  const finished = await eventually('told', () => main(api.pod('ends'))?.state?.terminated);
-  t.match(finished, { exitCode: 3, reason: 'Error' });
+  const terminatedState = await eventually('told', () => main(api.pod('ends'))?.state?.terminated);
+  t.match(terminatedState, { exitCode: 3, reason: 'Error' });
   t.equal(api.pod('ends')?.status?.phase, 'Failed');
   t.equal(main(api.pod('ends'))?.restartCount, 0);
   const containersAfter = await restartedKubelet.runtime.ListContainers('uid-lives');
@@ -93,10 +93,10 @@ t.test('hooks, deadlines and pull policies', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
-  const exec = (script: string) => ({ exec: { command: ['sh', '-c', script] } });
+  const execHook = (script: string) => ({ exec: { command: ['sh', '-c', script] } });
 
   t.test('postStart runs, and a deleted pod with a preStop hook exits cleanly', async (t) => {
-    const lifecycle = { postStart: exec('echo started > post'), preStop: exec('echo ending > pre') };
+    const lifecycle = { postStart: execHook('echo started > post'), preStop: execHook('echo ending > pre') };
     const script = 'trap "cat post pre > both; exit 0" TERM; while :; do sleep 0.05; done';
     const pod = shellPod('hooked', script, { restartPolicy: 'Never' }, { lifecycle });
     api.putPod(pod);
@@ -120,7 +120,7 @@ t.test('hooks, deadlines and pull policies', async (t) => {
   });
 
   t.test('if postStart fails, the container is stopped', async (t) => {
-    const lifecycle = { postStart: exec('exit 7') };
+    const lifecycle = { postStart: execHook('exit 7') };
     api.putPod(shellPod('unhooked', 'exec sleep 30', { restartPolicy: 'Never' }, { lifecycle }));
     await eventually('told', () => api.reasons().includes('FailedPostStartHook'));
     const waitingState = () => main(api.pod('unhooked'))?.state?.waiting;

@@ -20,7 +20,7 @@ t.test('the exit code is reported even if the process exits before the runtime l
   };
   // Start the log writer in the real world. The test's wrapped world would wait for it to exit.
   const dataDirectory = `${directory}/node`;
-  await new LogWriterProcess({ world, log, dataDirectory, nodePath: process.execPath }).ensure();
+  await new LogWriterProcess({ world, log, dataDirectory, nodePath: process.execPath }).ensureRunning();
   const runtime = await ProcessRuntime.open({
     world: { ...world, processes: { spawn, interactive, reference, isAlive, signal, run } },
     log,

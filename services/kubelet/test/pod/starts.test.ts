@@ -4,18 +4,18 @@ import { PendingOperations } from '../../src/pod/starts.js';
 t.test('close() waits for in-flight operations; later operations never start or settle', async (t) => {
   const operations = new PendingOperations();
   const events: string[] = [];
-  let finish = () => {};
+  let finishSlowOperation = () => {};
   const slow = operations.run(async () => {
     await new Promise<void>((done) => {
-      finish = done;
+      finishSlowOperation = done;
     });
     events.push('begun before');
   });
-  const fails = operations.run(() => Promise.reject(new Error('no such image')));
+  const failingOperation = operations.run(() => Promise.reject(new Error('no such image')));
   const closePromise = operations.close().then(() => events.push('closed'));
   const late = operations.run(async () => events.push('begun after')).then(() => events.push('answered'));
-  await t.rejects(fails, /no such image/);
-  finish();
+  await t.rejects(failingOperation, /no such image/);
+  finishSlowOperation();
   await Promise.all([slow, closePromise]);
   await Promise.race([late, new Promise((done) => setImmediate(done))]);
   t.strictSame(events, ['begun before', 'closed']);

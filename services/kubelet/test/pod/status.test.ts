@@ -1,6 +1,6 @@
 import { type Container, type Pod, type PodStatus, podKind, strategicMergePatch } from '@kubelab/api';
 import t from 'tap';
-import { goDuration } from '../../src/pod/spec.js';
+import { formatGoDuration } from '../../src/pod/spec.js';
 import { type ContainerView, podStatus, statusPatch } from '../../src/pod/status/status.js';
 import type { ContainerStatus } from '../../src/runtime/cri.js';
 import { podIpv6Address } from '../../src/runtime/second-family.js';
@@ -279,11 +279,11 @@ t.test('a condition keeps its transition time while its status stays the same', 
 t.test(
   'a status patch keeps the conditions of other clients and removes stale kubelet entries',
   async (t) => {
-    const gate = { type: 'example.com/gate', status: 'True' };
+    const gateCondition = { type: 'example.com/gate', status: 'True' };
     const storedConditions = [
       { type: 'Ready', status: 'False', reason: 'ContainersNotReady', message: 'c' },
       { type: 'PodResizeInProgress', status: 'True' },
-      gate,
+      gateCondition,
     ];
     const storedPod = {
       status: { conditions: storedConditions, podIPs: [{ ip: '10.0.0.9' }], hostIPs: [{ ip: '10.9.9.9' }] },
@@ -293,10 +293,10 @@ t.test(
     const { conditions, podIPs, hostIPs } = (patched as { status: PodStatus }).status;
     t.strictSame(podIPs, result.podIPs);
     t.strictSame(hostIPs, result.hostIPs);
-    const gateConditions = conditions?.filter(({ type }) => type === gate.type);
-    t.strictSame(gateConditions, [gate]);
+    const gateConditions = conditions?.filter(({ type }) => type === gateCondition.type);
+    t.strictSame(gateConditions, [gateCondition]);
     t.strictSame(
-      conditions?.filter((condition) => condition.type !== gate.type),
+      conditions?.filter((condition) => condition.type !== gateCondition.type),
       result.conditions,
     );
   },
@@ -304,7 +304,7 @@ t.test(
 
 t.test('durations are written in Go format', async (t) => {
   const table = { 10: '10s', 80: '1m20s', 160: '2m40s', 300: '5m0s', 3601: '1h0m1s' };
-  for (const [seconds, text] of Object.entries(table)) t.equal(goDuration(Number(seconds) * secondMs), text);
+  for (const [seconds, text] of Object.entries(table)) t.equal(formatGoDuration(Number(seconds) * secondMs), text);
 });
 
 t.test('a status and its conditions report observedGeneration', async (t) => {

@@ -21,10 +21,10 @@ function fakeTokenApi(nowMs: () => number) {
       const body = JSON.parse(Buffer.from(request.body ?? []).toString());
       requests.push({ path: request.path, body });
       if (isUnavailable) throw statusErrors.serviceUnavailable('away');
-      const expiresMs = nowMs() + Number(body.spec.expirationSeconds) * 1000;
+      const expiresAtMs = nowMs() + Number(body.spec.expirationSeconds) * 1000;
       const status = {
         token: `token-${requests.length}`,
-        expirationTimestamp: new Date(expiresMs).toISOString(),
+        expirationTimestamp: new Date(expiresAtMs).toISOString(),
       };
       return { code: 201, headers: {}, body: Buffer.from(JSON.stringify({ ...body, status })) };
     },

@@ -175,11 +175,11 @@ t.test('items select keys and set file modes; a missing key or source is an erro
   t.strictSame(await readdir(`${volumePath}/a`), ['name', 'word']);
   const allKeysPath = await mount({ name: 'all', secret: { secretName: 'db', items: [] } });
   t.equal(await readFile(`${allKeysPath}/user`, 'utf8'), 'u', 'an empty list of items means all keys');
-  const dotted = await mount({
+  const dottedItemPath = await mount({
     name: 'd',
     secret: { secretName: 'db', items: [{ key: 'user', path: './a//b' }] },
   });
-  t.equal(await readFile(`${dotted}/a/b`, 'utf8'), 'u');
+  t.equal(await readFile(`${dottedItemPath}/a/b`, 'utf8'), 'u');
   const invalidVolumes = [
     [{ configMap: { name: 'none' } }, 'configmap "none" not found'],
     [
@@ -331,7 +331,7 @@ t.test('PVCs of the local provisioner follow a moved or copied data folder', asy
   const pod = shellPod('web', '', {
     volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'disk' } }],
   });
-  const folderOf = async (name: string, overrides: object = {}) => {
+  const resolvePvFolder = async (name: string, overrides: object = {}) => {
     const annotations = { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local', ...overrides };
     const spec = { hostPath: { path: `${directory}/old/${name}` } };
     sources.claims.set('disk', { spec: { volumeName: name }, status: { phase: 'Bound' } });
@@ -343,11 +343,11 @@ t.test('PVCs of the local provisioner follow a moved or copied data folder', asy
   };
   for (const path of ['new/pvc-moved', 'new/pvc-copied', 'old/pvc-copied'])
     await mkdir(`${directory}/${path}`, { recursive: true });
-  t.equal(await folderOf('pvc-moved'), '/new/pvc-moved');
-  t.equal(await folderOf('pvc-copied'), '/new/pvc-copied');
-  t.equal(await folderOf('pvc-unused', { 'kubelab.dev/in-local-volume-dir': 'true' }), '/new/pvc-unused');
+  t.equal(await resolvePvFolder('pvc-moved'), '/new/pvc-moved');
+  t.equal(await resolvePvFolder('pvc-copied'), '/new/pvc-copied');
+  t.equal(await resolvePvFolder('pvc-unused', { 'kubelab.dev/in-local-volume-dir': 'true' }), '/new/pvc-unused');
   t.equal(
-    await folderOf('pvc-of-class'),
+    await resolvePvFolder('pvc-of-class'),
     '/old/pvc-of-class',
     'a path set by a StorageClass is not remapped',
   );
@@ -430,10 +430,10 @@ t.test('termination messages come from terminationMessagePath or a failed contai
   api.putPod(shellPod('logs', 'echo one; echo two; exit 4', never, fallbackToLogs));
   api.putPod(shellPod('fine', 'echo one', never, fallbackToLogs));
   api.putPod(shellPod('own', 'echo mine > /tmp/why', never, { terminationMessagePath: '/tmp/why' }));
-  const finished = (name: string) =>
+  const waitForTermination = (name: string) =>
     eventually(`${name} ended`, () => main(api.pod(name))?.state?.terminated);
-  t.match(await finished('writes'), { exitCode: 3, message: 'bye\n' });
-  t.match(await finished('logs'), { exitCode: 4, message: 'one\ntwo\n' });
-  t.equal((await finished('fine')).message, undefined);
-  t.match(await finished('own'), { exitCode: 0, message: 'mine\n' });
+  t.match(await waitForTermination('writes'), { exitCode: 3, message: 'bye\n' });
+  t.match(await waitForTermination('logs'), { exitCode: 4, message: 'one\ntwo\n' });
+  t.equal((await waitForTermination('fine')).message, undefined);
+  t.match(await waitForTermination('own'), { exitCode: 0, message: 'mine\n' });
 });

@@ -64,7 +64,7 @@ export async function startContainerd(directory: string, podCidr: string): Promi
   const daemon = spawn('containerd', ['--config', pathTo('config.toml'), '--log-level', 'warn'], {
     stdio: 'ignore',
   });
-  const exited = new Promise((resolve) => daemon.once('exit', resolve));
+  const daemonExit = new Promise((resolve) => daemon.once('exit', resolve));
   for (let waitedMs = 0; !existsSync(socket); waitedMs += 50) {
     if (waitedMs > startWaitMs || daemon.exitCode !== null) throw new Error('containerd did not start');
     await sleep(50);
@@ -79,7 +79,7 @@ export async function startContainerd(directory: string, podCidr: string): Promi
     socket,
     stop: async () => {
       daemon.kill();
-      await exited;
+      await daemonExit;
     },
   };
 }

@@ -125,12 +125,12 @@ export class TestNode {
    * Returns a view of this node that tracks its pods separately, so that each test case deletes only the pods
    * that it created.
    */
-  forOneCase(): TestNode {
+  forTestCase(): TestNode {
     return new TestNode(this, this.#octet);
   }
 
   /** Deletes the pods without a grace period. */
-  async dropPods(): Promise<void> {
+  async deletePods(): Promise<void> {
     await Promise.all(this.pods.filter(({ pod }) => pod !== undefined).map((testPod) => testPod.delete(0)));
   }
 

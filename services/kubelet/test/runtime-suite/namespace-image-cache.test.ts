@@ -34,11 +34,11 @@ const baseLayer = tarArchive([
 const topLayer = (text: string): Buffer => tarArchive([{ name: 'app', text }, { name: '.wh.deleted' }]);
 
 async function setUp(t: Test, cacheParent: string) {
-  const folder = mkdtempSync(join(tmpdir(), 'kubelab-stores-'));
+  const workDirectory = mkdtempSync(join(tmpdir(), 'kubelab-stores-'));
   const directory = mkdtempSync(join(cacheParent, 'kubelab-cache-'));
-  t.teardown(() => Promise.all([folder, directory].map(world.disk.remove)));
-  const toolsDirectory = await copyTools(world, folder);
-  const path = join(folder, 'image.tar');
+  t.teardown(() => Promise.all([workDirectory, directory].map(world.disk.remove)));
+  const toolsDirectory = await copyTools(world, workDirectory);
+  const path = join(workDirectory, 'image.tar');
   /** Writes the image archive with a fixed modification time, so that only its contents reveal a change. */
   const writeArchive = (layers: readonly Buffer[], diffIds = layers.map(digestOf)): void => {
     const files = layers.map((layer, index) => ({ name: `${index}.tar`, text: layer.toString('latin1') }));
@@ -53,7 +53,7 @@ async function setUp(t: Test, cacheParent: string) {
   /** Loads and unpacks the archive in a new image store that uses the shared cache. */
   const loadImage = async (afterLoad?: (store: ImageStore) => void) => {
     const cache = await openCache(world.disk, { directory, bytesMax: 1e8 }, world.disk.remove);
-    const imageStore = mkdtempSync(join(folder, 'store-'));
+    const imageStore = mkdtempSync(join(workDirectory, 'store-'));
     const store = new ImageStore(world, imageStore);
     await store.bindCache(cache.binding);
     const commonOptions = { world, architecture: 'amd64', nodePath: process.execPath, registries: undefined };
@@ -62,7 +62,7 @@ async function setUp(t: Test, cacheParent: string) {
     const image = new NamespaceImages({
       ...commonOptions,
       imageStore,
-      imageDirectory: folder,
+      imageDirectory: workDirectory,
       toolsDirectory,
     }).present('app');
     await Promise.allSettled([image]);
@@ -129,8 +129,8 @@ test('a tree that a process has modified, or that CI has restored badly, is repl
     record: ': >../tree.json',
   };
   for (const [name, tamperScript] of Object.entries(tamperScripts)) {
-    const entry = readdirSync(trees).find((key) => existsSync(`${trees}/${key}/rootfs/app`));
-    execFileSync('sh', ['-ec', tamperScript], { cwd: `${trees}/${entry}/rootfs` });
+    const cacheEntry = readdirSync(trees).find((key) => existsSync(`${trees}/${key}/rootfs/app`));
+    execFileSync('sh', ['-ec', tamperScript], { cwd: `${trees}/${cacheEntry}/rootfs` });
     const { root, warning } = await loadImage();
     t.match(warning, /discarded: its files, owners or attributes have changed/, name);
     t.strictSame(inspectRootfs(root), ['one', 70, false]);
@@ -142,18 +142,18 @@ test('stored blobs are verified, also those of earlier releases, which have no c
   writeArchive,
   loadImage,
 }) => {
-  const damage = (store: ImageStore) =>
+  const corruptBaseLayer = (store: ImageStore) =>
     writeFileSync(store.blobPath(digestOf(baseLayer)), Buffer.from(baseLayer).fill('y', 600, 601));
-  const downgrade = (store: ImageStore) => rmSync(`${store.directory}/checksums`, { recursive: true });
-  await t.rejects(loadImage(damage), /its blob is damaged/);
+  const removeChecksums = (store: ImageStore) => rmSync(`${store.directory}/checksums`, { recursive: true });
+  await t.rejects(loadImage(corruptBaseLayer), /its blob is damaged/);
   await t.rejects(
     loadImage((store) => {
-      downgrade(store);
-      damage(store);
+      removeChecksums(store);
+      corruptBaseLayer(store);
     }),
     /its blob is damaged/,
   );
-  t.strictSame(inspectRootfs((await loadImage(downgrade)).root), ['one', 70, false]);
+  t.strictSame(inspectRootfs((await loadImage(removeChecksums)).root), ['one', 70, false]);
   writeArchive([gzipSync(baseLayer)]);
   await t.rejects(
     loadImage(),

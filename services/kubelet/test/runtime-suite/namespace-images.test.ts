@@ -133,9 +133,9 @@ t.test('all nodes of a machine share images', async (t) => {
       await store.put({ ...image, ...oldTimestamp, name: 'docker.io/library/mine:1', source: 'file' });
     }
     // An image with missing files must not block the clean-up of the others.
-    const gone = { digest: `sha256:${'0'.repeat(64)}`, size: 1 };
+    const missingManifest = { digest: `sha256:${'0'.repeat(64)}`, size: 1 };
     if (image !== undefined)
-      await store.put({ ...image, ...oldTimestamp, name: 'docker.io/library/gone:1', manifest: gone });
+      await store.put({ ...image, ...oldTimestamp, name: 'docker.io/library/gone:1', manifest: missingManifest });
     t.equal(await nodeA.present('gone:1'), undefined);
     await nodeA.collectGarbage(diskNeverFull);
     t.equal((await store.list()).length, 3);
@@ -153,7 +153,7 @@ t.test('all nodes of a machine share images', async (t) => {
     const setHosts = (text: string) => writeFileSync(join(certsDirectory, 'docker.io/hosts.toml'), text);
     mkdirSync(join(certsDirectory, 'docker.io'), { recursive: true });
     const [unreachableUrl, registryUrl] = ['"http://127.0.0.1:1"', `"http://${registry.host}"`];
-    const dockerHubImages = (responseTimeoutMs = 6_000) =>
+    const createDockerHubImages = (responseTimeoutMs = 6_000) =>
       new NamespaceImages({
         ...options,
         imageDirectory: fileURLToPath(new URL('../../../../../images', import.meta.url)),
@@ -161,7 +161,7 @@ t.test('all nodes of a machine share images', async (t) => {
         nodePath: process.execPath,
         architecture: 'amd64',
       });
-    const pull = (name: string) => dockerHubImages().pull(name, undefined);
+    const pull = (name: string) => createDockerHubImages().pull(name, undefined);
     const { digest } = registry.addImage('library/busybox', '1.36', [layer({ name: 'real' })]);
     registry.addImage('library/node', '18', [layer({ name: 'node' })]);
 
@@ -182,7 +182,7 @@ t.test('all nodes of a machine share images', async (t) => {
     await t.rejects(pull('busybox:2'), /access denied/);
 
     registry.instead = () => true; // The registry stops responding.
-    const shortTimeoutImages = dockerHubImages(300);
+    const shortTimeoutImages = createDockerHubImages(300);
     const unresponsive = { unreachable: /did not respond within 0.3 s/ };
     t.match(
       await shortTimeoutImages.pull('busybox:1.36', undefined),

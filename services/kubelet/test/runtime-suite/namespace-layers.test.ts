@@ -200,9 +200,9 @@ testWithNamespaces('modes do not depend on the umask, and a linked tree equals i
   t.strictSame(['', 'implied', 'owned', 'pipe'].map(modeOf), [0o755, 0o755, 0o2750, 0o644]);
   const describeTree = (cwd: string) => {
     const options = { cwd, encoding: 'latin1' } as const;
-    const formats = ['-type', 'd', '-printf', '%p %m %U:%G %Ts\\0', '-o', '-printf', '%p %i %m %U:%G\\0'];
+    const findArgs = ['-type', 'd', '-printf', '%p %m %U:%G %Ts\\0', '-o', '-printf', '%p %i %m %U:%G\\0'];
     const archive = execFileSync('tar', ['--create', '--xattrs', 'owned'], options);
-    return [execFileSync('find', formats, options).split('\0').sort(), archive.match(/xattr\.user\..*/g)];
+    return [execFileSync('find', findArgs, options).split('\0').sort(), archive.match(/xattr\.user\..*/g)];
   };
   const original = describeTree(root);
   mkdirSync(`${root}-linked`);

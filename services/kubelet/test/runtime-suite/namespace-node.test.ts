@@ -25,7 +25,7 @@ import { nodeNames } from '../../src/runtime/namespace/records.js';
 import { killGroup } from '../../src/runtime/namespace/sandbox.js';
 import { recordedProcess } from '../../src/runtime/recorded.js';
 import { TestNode, scriptContainer, TestPod, world } from './harness.js';
-import { forwardPackets } from './network-lab.js';
+import { enableForwardingScript } from './network-lab.js';
 import { writeOciLayout } from './oci-layout.js';
 import { skipCgroupTests } from './without-cgroups.js';
 
@@ -116,7 +116,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       containers: [{ name: 'main', image: 'lab/tool:9' }],
     });
     await unknownTagPod.until('not there', () => unknownTagPod.status()?.state?.waiting?.message?.includes('not found'));
-    await node.dropPods();
+    await node.deletePods();
   });
 
   await t.test('pods reach other networks, but pods of a node that is down are unreachable', async (t) => {
@@ -140,19 +140,19 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
           }),
       },
     };
-    const connectScript = `ip link set lo up; ${forwardPackets}
+    const connectScript = `ip link set lo up; ${enableForwardingScript}
       ip link add lan type veth peer name eth0 netns ${neighbour}
       ip addr add 198.51.100.1/30 dev lan; ip link set lan up; ip route add default via 198.51.100.2
       nsenter --net=/proc/${neighbour}/ns/net sh -ec 'ip addr add 198.51.100.2/30 dev eth0; ip link set eth0 up'`;
     execFileSync('nsenter', nsenterArgs(machine, 'sh', '-ec', connectScript));
-    const [up, down] = [1, 2].map((number) => ({
+    const [up, stoppedNetwork] = [1, 2].map((number) => ({
       name: `kl-test000${number}`,
       podCidr: `10.64.${number}.0/24`,
       serviceCidr: '10.96.0.0/16',
     }));
-    assert.ok(up !== undefined && down !== undefined);
-    for (const network of [up, down]) await setUpPodNetwork(machineWorld, network);
-    await removePodNetwork(machineWorld, down);
+    assert.ok(up !== undefined && stoppedNetwork !== undefined);
+    for (const network of [up, stoppedNetwork]) await setUpPodNetwork(machineWorld, network);
+    await removePodNetwork(machineWorld, stoppedNetwork);
     const route = spawnSync('nsenter', nsenterArgs(machine, 'ip', 'route', 'get', '10.64.2.7'), {
       encoding: 'utf8',
     });
@@ -205,7 +205,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       rmSync(subPathDirectory);
       mkdirSync(subPathDirectory);
       t.equal(await pod.output(), 'end\n');
-      await node.dropPods();
+      await node.deletePods();
     },
   );
 
@@ -237,7 +237,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     await root.until('refused', () =>
       root.events().some((event) => event.includes('cannot be mounted at /')),
     );
-    await node.dropPods();
+    await node.deletePods();
   });
 
   await t.test('a link in a volume cannot make a starting container create files on the host', async (t) => {
@@ -266,7 +266,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     });
     for (const index of linkTargets.keys()) await pod.terminated(`link-${index}`);
     t.strictSame(readdirSync(outside), []);
-    await node.dropPods();
+    await node.deletePods();
   });
 
   await t.test(
@@ -281,7 +281,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
         containers: [scriptContainer(inspection, { securityContext })],
       });
       t.match(await pod.output(), /^0\n\/memfd:.*\nCapPrm:\s+0+\n$/);
-      await node.dropPods();
+      await node.deletePods();
     },
   );
 

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { Namespace, NetworkPolicy, NetworkPolicySpec, Pod } from '@kubelab/api';
-import { type FilterTable, filterTable, diffTables } from '@kubelab/kube-proxy';
+import { type FilterTable, buildFilterTable, diffTables } from '@kubelab/kube-proxy';
 import { allowed, filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import t from 'tap';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
@@ -30,11 +30,11 @@ import { runScript } from './run-script.js';
 const octet = 1 + world.random.int(249);
 const nodes = [octet, octet + 1].map((number) => {
   const podCidr = `10.94.${number}.0/24`;
-  const hash = world.random
+  const randomSuffix = world.random
     .int(2 ** 31)
     .toString(16)
     .padStart(8, '0');
-  const network: PodNetwork = { name: `kl-${hash}`, podCidr, serviceCidr: '' };
+  const network: PodNetwork = { name: `kl-${randomSuffix}`, podCidr, serviceCidr: '' };
   return {
     name: `node-${number}`,
     ip: `10.94.${number}.1`,
@@ -195,7 +195,7 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
     for (const { name, table, network } of nodes) {
       const isLocal = (pod: Pod) => pod.spec?.nodeName === name && isKnown(pod);
       const { podCidr } = network;
-      const desiredTable = filterTable({ index, podCidr, nodes: nodes.map(({ ip }) => ip), isLocal });
+      const desiredTable = buildFilterTable({ index, podCidr, nodes: nodes.map(({ ip }) => ip), isLocal });
       const { apply: change, cleanUp } = diffTables(table, appliedTables.get(name), desiredTable);
       if (change !== '') await nft(change);
       if (cleanUp !== '') await nft(cleanUp);

@@ -3,7 +3,7 @@
 
 import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
 import { TableWatch } from '@kubelab/component';
-import { filterTable, NodeServices, diffTables } from '@kubelab/kube-proxy';
+import { buildFilterTable, NodeServices, diffTables } from '@kubelab/kube-proxy';
 import { filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { missingPrograms } from '@kubelab/world/needs';
@@ -59,7 +59,7 @@ interface FamilyAddresses {
   readonly fromIpv4: (address: string) => string;
   readonly clusterIp: string;
   readonly outside: string;
-  readonly external: string;
+  readonly externalIp: string;
   readonly loadBalancerIp: string;
   /** A CIDR that contains all pods and nodes. */
   readonly clusterCidr: string;
@@ -69,7 +69,7 @@ const ipv4: FamilyAddresses = {
   fromIpv4: (address) => address,
   clusterIp: '10.95.0.1',
   outside: '203.0.113.2',
-  external: '198.51.100.1',
+  externalIp: '198.51.100.1',
   loadBalancerIp: '198.51.100.2',
   clusterCidr: '10.94.0.0/16',
 };
@@ -78,11 +78,11 @@ const ipv6: FamilyAddresses = {
   fromIpv4: ipv6Of,
   clusterIp: 'fd00:95::1',
   outside: 'fd00:203::2',
-  external: '2001:db8::1',
+  externalIp: '2001:db8::1',
   loadBalancerIp: '2001:db8::2',
   clusterCidr: 'fd00::/32',
 };
-const hostPort = (address: string, port: number) =>
+const joinHostPort = (address: string, port: number) =>
   address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
 
 /**
@@ -162,7 +162,7 @@ async function testSharedMachine(t: Test): Promise<void> {
   await t.test('rules that another program removes are restored', async (t) => {
     await applyServices([makeService('web', { clusterIP: ipv4.clusterIp })], { web: [ipA] });
     await runScript(machine.world, 'nft flush ruleset');
-    const response = () => b.request(hostPort(ipv4.clusterIp, 80), shortWait);
+    const response = () => b.request(joinHostPort(ipv4.clusterIp, 80), shortWait);
     const expected = `${ipA} ${ipB}`;
     for (let attempt = 0; attempt < 200 && (await response()) !== expected; attempt += 1)
       await world.timers.sleep(100);
@@ -181,9 +181,9 @@ async function testFamily(t: Test, lab: Lab, addresses: FamilyAddresses): Promis
   const { machine, a, b, c, outside, applyServices } = lab;
   const { family, fromIpv4 } = addresses;
   const webService = makeService('web', { clusterIP: addresses.clusterIp, type: 'NodePort', ports: nodePorts });
-  const serviceAddress = hostPort(addresses.clusterIp, 80);
+  const serviceAddress = joinHostPort(addresses.clusterIp, 80);
   const [nodePort1, nodePort2] = ['10.94.1.1', '10.94.2.1'].map((address) =>
-    hostPort(fromIpv4(address), 30_080),
+    joinHostPort(fromIpv4(address), 30_080),
   ) as [string, string];
 
   await t.test('all endpoints respond, and see the address of the client', async (t) => {
@@ -253,15 +253,15 @@ async function testFamily(t: Test, lab: Lab, addresses: FamilyAddresses): Promis
       {
         clusterIP: addresses.clusterIp,
         type: 'LoadBalancer',
-        externalIPs: [addresses.external],
+        externalIPs: [addresses.externalIp],
         loadBalancerSourceRanges: [addresses.clusterCidr],
       },
       { loadBalancer: { ingress: [{ ip: addresses.loadBalancerIp }] } },
     );
     await applyServices([loadBalancer], { web: [ipA] });
-    t.equal(await outside.request(hostPort(addresses.external, 80)), `${ipA} ${addresses.outside}`);
-    t.equal(await outside.request(hostPort(addresses.loadBalancerIp, 80), shortWait), 'no answer');
-    t.equal(await b.request(hostPort(addresses.loadBalancerIp, 80)), `${ipA} ${fromIpv4(ipB)}`);
+    t.equal(await outside.request(joinHostPort(addresses.externalIp, 80)), `${ipA} ${addresses.outside}`);
+    t.equal(await outside.request(joinHostPort(addresses.loadBalancerIp, 80), shortWait), 'no answer');
+    t.equal(await b.request(joinHostPort(addresses.loadBalancerIp, 80)), `${ipA} ${fromIpv4(ipB)}`);
   });
 
   await t.test('NetworkPolicies apply to the endpoint behind a Service', async (t) => {
@@ -285,7 +285,7 @@ async function testFamily(t: Test, lab: Lab, addresses: FamilyAddresses): Promis
       },
     };
     const index = new PolicyIndex({ policies: [onlyFromC], pods, namespaces: [] });
-    const desiredTable = filterTable({
+    const desiredTable = buildFilterTable({
       index,
       podCidr: family === 'IPv6' ? 'fd00:0:0:1::/64' : '10.94.1.0/24',
       nodes: [fromIpv4('10.94.1.1'), fromIpv4('10.94.2.1')],
@@ -373,7 +373,7 @@ async function testConnectionsFromNode(t: Test, host: Host): Promise<void> {
       metadata: { name: 'only-from', namespace: 'default' },
       spec: { podSelector: {}, ingress: [{ from: [{ ipBlock: { cidr } }] }] },
     };
-    const desiredTable = filterTable({
+    const desiredTable = buildFilterTable({
       index: new PolicyIndex({ policies: [policy], pods: [c], namespaces: [] }),
       podCidr: '10.94.1.0/24',
       nodes: ['198.18.0.1', '198.18.0.2'],

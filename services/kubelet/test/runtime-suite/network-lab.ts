@@ -115,13 +115,13 @@ export function ipv6Of(address: string): string {
  * A script that enables IP forwarding in a network namespace. It mounts a new procfs, because /proc/sys is
  * read-only in a container.
  */
-export const forwardPackets = `unshare --mount sh -ec 'mount -t proc proc /mnt
+export const enableForwardingScript = `unshare --mount sh -ec 'mount -t proc proc /mnt
   echo 1 >/mnt/sys/net/ipv4/ip_forward
   [ ! -e /mnt/sys/net/ipv6 ] || echo 1 >/mnt/sys/net/ipv6/conf/all/forwarding'`;
 
 export async function startMachine(name: string): Promise<Host> {
   const machine = await startHost(name);
-  await runScript(machine.world, `ip link set lo up; ${forwardPackets}`);
+  await runScript(machine.world, `ip link set lo up; ${enableForwardingScript}`);
   return machine;
 }
 

@@ -33,7 +33,7 @@ export const nodeFacilities: readonly Behaviour[] = [
         runWithMemoryVolume('pod', {}, { memory: '64Mi' }),
       ]);
       assert.deepEqual(outputs, ['2000\n100\n', '2000\n64\n']);
-      await node.dropPods();
+      await node.deletePods();
       const isMounted = async () =>
         (await readFile('/proc/self/mountinfo', 'utf8')).includes(`uid-${prefix}-`);
       await eventually(async () => !(await isMounted()));
@@ -50,11 +50,11 @@ export const nodeFacilities: readonly Behaviour[] = [
           containers: [scriptContainer('uname -n; tail -n 1 /etc/hosts | cut -f 2-')],
           ...spec,
         });
-      const full = createPod('fqdn', { setHostnameAsFQDN: true });
+      const fqdnPod = createPod('fqdn', { setHostnameAsFQDN: true });
       const overridePod = createPod('overridden', { hostnameOverride: 'a.example' });
       const long = createPod('long-fqdn', { setHostnameAsFQDN: true, hostname: 'x'.repeat(40) });
       const name = 'fqdn.db.default.svc.cluster.local';
-      assert.equal(await full.output(), `${name}\n${name}\tfqdn\n`);
+      assert.equal(await fqdnPod.output(), `${name}\n${name}\tfqdn\n`);
       assert.equal(await overridePod.output(), 'a.example\na.example\n');
       await long.until('refused', () => long.events().some((text) => /SandBox .* is too long/.test(text)));
     },
@@ -106,8 +106,8 @@ export const nodeFacilities: readonly Behaviour[] = [
       await pod.untilLogged('up');
       // A minimal Debian has no ps.
       const listProcessesScript = String.raw`ps -eo args || cat /proc/[0-9]*/cmdline | tr '\0' '\n'`;
-      const debug = scriptContainer(`${listProcessesScript}; echo; echo end`, { name: 'debug', image: 'busybox' });
-      const ephemeralContainers = [{ ...debug, targetContainerName: 'main' }];
+      const debugContainer = scriptContainer(`${listProcessesScript}; echo; echo end`, { name: 'debug', image: 'busybox' });
+      const ephemeralContainers = [{ ...debugContainer, targetContainerName: 'main' }];
       node.api.changePod(pod.name, (currentPod) => ({
         ...currentPod,
         spec: { containers: [], ...currentPod.spec, ephemeralContainers },

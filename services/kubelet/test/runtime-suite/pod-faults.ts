@@ -32,11 +32,11 @@ function createPodFaults({ name, podCidr }: PodNetworks['nodes'][number], pods: 
     world,
     telemetry: silentTelemetry(world, 'kube-proxy', name),
     nodeName: name,
-    nodes: { get: () => node, handle: noop },
-    followPods: () => ({
+    nodes: { get: () => node, addHandlers: noop },
+    createPodInformer: () => ({
       start: noop,
       stop: noop,
-      handle: noop,
+      addHandlers: noop,
       list: () => [...pods],
       synced: true,
       whenSynced: async () => undefined,

@@ -29,9 +29,9 @@ if (process.send !== undefined) {
         );
       }),
   );
-  const echo = createSocket('udp4');
-  echo.on('message', (data, { address, port }) => echo.send(data, port, address));
-  listening.push(new Promise((resolve) => echo.bind(udpPort, resolve)));
+  const udpEchoSocket = createSocket('udp4');
+  udpEchoSocket.on('message', (data, { address, port }) => udpEchoSocket.send(data, port, address));
+  listening.push(new Promise((resolve) => udpEchoSocket.bind(udpPort, resolve)));
   process.on('message', async (probes: readonly Probe[]) => {
     process.send?.(
       await Promise.all(

@@ -60,10 +60,10 @@ export async function runSuite(
   const queue = [...supported];
   const runWorker = async () => {
     for (let testCase = queue.shift(); testCase !== undefined; testCase = queue.shift()) {
-      const caseNode = node.forOneCase();
+      const caseNode = node.forTestCase();
       try {
         await verify(testCase, caseNode);
-        await caseNode.dropPods();
+        await caseNode.deletePods();
         t.pass(testCase.name);
       } catch (error) {
         t.fail(testCase.name, { found: messageOf(error) });

@@ -1,4 +1,4 @@
-import { exchangeOf, serveGrpc } from '@kubelab/wire/grpc';
+import { createDispatcher, serveGrpc } from '@kubelab/wire/grpc';
 import { criMethods } from '../../src/runtime/remote/messages.js';
 
 type CriCalls = typeof criMethods;
@@ -25,6 +25,6 @@ export async function serveCri(socket: string, handlers: Handlers): Promise<() =
     ...handlers,
   };
   const emptyHandlers = Object.fromEntries(Object.keys(criMethods).map((name) => [name, () => ({})]));
-  const server = await serveGrpc(socket, exchangeOf(criMethods, { ...emptyHandlers, ...mergedHandlers }));
+  const server = await serveGrpc(socket, createDispatcher(criMethods, { ...emptyHandlers, ...mergedHandlers }));
   return () => void server.close();
 }

@@ -10,7 +10,7 @@ async function* inChunks(archive: Buffer, bytes: number) {
     yield archive.subarray(offset, offset + bytes);
 }
 
-async function entriesOf(archive: Buffer, chunkBytes = 1000) {
+async function parseArchive(archive: Buffer, chunkBytes = 1000) {
   const entries: TarEntry[] = [];
   const dataChunks: Buffer[] = [];
   for await (const item of readTar(inChunks(archive, chunkBytes)))
@@ -30,7 +30,7 @@ t.test('entries are parsed correctly for any chunk size', async (t) => {
     { name: 'run', type: '2', target: '/../../tmp' },
   ]);
   for (const chunkBytes of [1, 511, 512, 4096, archive.length]) {
-    const { entries, passed } = await entriesOf(archive, chunkBytes);
+    const { entries, passed } = await parseArchive(archive, chunkBytes);
     t.strictSame(
       entries.map(({ path, type, sizeBytes }) => [path, type, sizeBytes]),
       [
@@ -50,21 +50,21 @@ t.test('an archive may end right after the data of its last file', async (t) => 
   const archive = tarArchive([{ name: 'a', text: 'abc' }]);
   for (const bytes of [515, 600, 1024, 1100])
     t.strictSame(
-      (await entriesOf(archive.subarray(0, bytes))).passed,
+      (await parseArchive(archive.subarray(0, bytes))).passed,
       archive.subarray(0, 1024),
       `${bytes} bytes`,
     );
-  await t.rejects(entriesOf(archive.subarray(0, 514)), /ends in the middle/);
+  await t.rejects(parseArchive(archive.subarray(0, 514)), /ends in the middle/);
 });
 
 t.test('more than 16 MiB of trailing data is rejected', async (t) => {
-  async function* endless() {
+  async function* endlessArchive() {
     yield tarArchive([{ name: 'a' }]);
     for (let count = 0; count < 1000; count += 1) yield Buffer.alloc(1024 * 1024);
     throw new Error('1 GiB was read');
   }
   const readAll = async () => {
-    for await (const _ of readTar(endless()));
+    for await (const _ of readTar(endlessArchive()));
   };
   await t.rejects(readAll(), /more than 16777216 bytes follow the end of the archive/);
 });
@@ -84,9 +84,9 @@ t.test('invalid archives are rejected', async (t) => {
     ['a file that is cut off', [{ name: 'x', size: 1_000_000 }], /ends in the middle/],
   ];
   for (const [title, members, message] of table) {
-    const error = await entriesOf(tarArchive(members)).catch((thrown: unknown) => thrown);
+    const error = await parseArchive(tarArchive(members)).catch((thrown: unknown) => thrown);
     t.type(error, TarError, title);
     t.match(error, { message }, title);
   }
-  await t.rejects(entriesOf(Buffer.alloc(1024, '7')), /not a tar archive/);
+  await t.rejects(parseArchive(Buffer.alloc(1024, '7')), /not a tar archive/);
 });

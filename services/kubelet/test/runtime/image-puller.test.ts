@@ -1,5 +1,5 @@
 import t from 'tap';
-import { duration } from '../../src/pod/containers/image-puller.js';
+import { formatDuration } from '../../src/pod/containers/image-puller.js';
 import { type AuthConfig, RuntimeError } from '../../src/runtime/cri.js';
 import { credentialsHash } from '../../src/runtime/pull-records.js';
 import { main } from '../cluster.js';
@@ -123,9 +123,9 @@ t.test('all matching credentials are tried; a missing Secret is reported', async
 t.test(
   'imagePullPolicy Always checks the registry each time, and a failure delays the next attempt',
   async (t) => {
-    let fails = true;
+    let shouldFail = true;
     const { kubelet, pulls } = setUp(async () => {
-      if (fails) throw new RuntimeError('no such host');
+      if (shouldFail) throw new RuntimeError('no such host');
     });
     kubelet.addPod('a', image('web', { imagePullPolicy: 'Always' }));
     await kubelet.advanceTime(5_000);
@@ -134,7 +134,7 @@ t.test(
       message: 'Back-off pulling image "web": ErrImagePull: no such host',
     });
     t.equal(pulls.length, 1);
-    fails = false;
+    shouldFail = false;
     await kubelet.advanceTime(10_000);
     t.ok(main(kubelet.pod('a'))?.ready);
     kubelet.addPod('b', image('web', { imagePullPolicy: 'Always' }));
@@ -165,7 +165,7 @@ t.test('an invalid image name or a corrupt image is reported without a pull', as
 });
 
 t.test('durations are printed in Go format', async (t) => {
-  t.strictSame([532.4, 2_100, 45_000, 62_500].map(duration), ['532ms', '2.1s', '45s', '1m2.5s']);
+  t.strictSame([532.4, 2_100, 45_000, 62_500].map(formatDuration), ['532ms', '2.1s', '45s', '1m2.5s']);
 });
 
 t.test('a cached private image needs credentials if the user chose Kubernetes 1.35 or later', async (t) => {

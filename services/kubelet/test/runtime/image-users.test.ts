@@ -13,13 +13,13 @@ t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 t.test('a truncated usage record is rewritten', async (t) => {
   const store = new ImageStore(world, `${directory}/store`);
   const unpacked = new UnpackedImages(world, { store, toolsDirectory: directory });
-  const folder = `${directory}/store/unpacked/1`;
-  for (const name of ['rootfs', 'users']) mkdirSync(`${folder}/${name}`, { recursive: true });
-  await unpacked.use(`${folder}/rootfs`, directory);
-  const [recordName = ''] = await world.disk.list(`${folder}/users`);
-  writeFileSync(`${folder}/users/${recordName}`, '');
-  await unpacked.use(`${folder}/rootfs`, directory);
-  t.equal(readFileSync(`${folder}/users/${recordName}`, 'utf8'), directory);
+  const imageDirectory = `${directory}/store/unpacked/1`;
+  for (const name of ['rootfs', 'users']) mkdirSync(`${imageDirectory}/${name}`, { recursive: true });
+  await unpacked.use(`${imageDirectory}/rootfs`, directory);
+  const [recordName = ''] = await world.disk.list(`${imageDirectory}/users`);
+  writeFileSync(`${imageDirectory}/users/${recordName}`, '');
+  await unpacked.use(`${imageDirectory}/rootfs`, directory);
+  t.equal(readFileSync(`${imageDirectory}/users/${recordName}`, 'utf8'), directory);
 });
 
 t.test('garbage collection keeps an image that a container on another node uses', async (t) => {

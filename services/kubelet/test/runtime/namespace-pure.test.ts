@@ -59,24 +59,24 @@ t.test('references select a manifest of an OCI layout', async (t) => {
     platform: { os: 'linux', architecture },
     ...(ref === undefined ? {} : { annotations: { [refNameAnnotation]: ref } }),
   });
-  const digestOf = (manifests: ReturnType<typeof manifest>[], reference: string) =>
+  const chosenDigest = (manifests: ReturnType<typeof manifest>[], reference: string) =>
     chooseManifest({ manifests }, reference, 'amd64')?.digest;
-  t.equal(digestOf([manifest('a', '1'), manifest('b', '2')], 'tool:2'), 'b');
+  t.equal(chosenDigest([manifest('a', '1'), manifest('b', '2')], 'tool:2'), 'b');
   t.equal(
-    digestOf([manifest('a', 'docker.io/library/tool:2')], 'tool:2'),
+    chosenDigest([manifest('a', 'docker.io/library/tool:2')], 'tool:2'),
     'a',
     'the annotation can be a fully qualified name',
   );
-  t.equal(digestOf([manifest('a', '1')], 'tool:2'), undefined);
-  t.equal(digestOf([manifest('a')], 'tool:2'), 'a', 'a layout of one image without a name');
-  t.equal(digestOf([manifest('a', '1'), manifest('sha256:b', '2')], 'tool@sha256:b'), 'sha256:b');
-  t.equal(digestOf([manifest('a', '1', 'arm64'), manifest('b', '1')], 'tool:1'), 'b');
+  t.equal(chosenDigest([manifest('a', '1')], 'tool:2'), undefined);
+  t.equal(chosenDigest([manifest('a')], 'tool:2'), 'a', 'a layout of one image without a name');
+  t.equal(chosenDigest([manifest('a', '1'), manifest('sha256:b', '2')], 'tool@sha256:b'), 'sha256:b');
+  t.equal(chosenDigest([manifest('a', '1', 'arm64'), manifest('b', '1')], 'tool:1'), 'b');
   t.equal(
-    digestOf([manifest('sha256:a')], 'tool@sha256:b'),
+    chosenDigest([manifest('sha256:a')], 'tool@sha256:b'),
     undefined,
     'a digest must match even in an untagged layout',
   );
-  t.equal(digestOf([manifest('sha256:a', '1')], 'tool:1@sha256:b'), undefined);
+  t.equal(chosenDigest([manifest('sha256:a', '1')], 'tool:1@sha256:b'), undefined);
   t.strictSame(['a/b:1', 'host:5000/a', 'a', 'a:1@sha256:00'].map(imageTag), ['1', 'latest', 'latest', '1']);
 });
 

@@ -6,7 +6,7 @@ import { capabilityNames } from '@kubelab/launcher';
 import t from 'tap';
 import { linuxContainer, linuxSandbox } from '../../src/pod/containers/linux-config.js';
 import { Launcher } from '../../src/runtime/namespace/host/launcher.js';
-import { errorOfLog, runCommand } from '../../src/runtime/namespace/monitor.js';
+import { parseRuntimeLogError, runCommand } from '../../src/runtime/namespace/monitor.js';
 import {
   capabilitiesOf,
   missingCapabilities,
@@ -204,18 +204,18 @@ t.test('the built-in runtime rejects features that need crun or runc, with an in
 
 t.test('errors of every OCI runtime are normalized to the wording of containerd with runc', async (t) => {
   const logLine = (level: string, msg: string) => `${JSON.stringify({ level, msg })}\n`;
-  const expected = 'exec: "x": executable file not found in $PATH: unknown';
+  const expectedError = 'exec: "x": executable file not found in $PATH: unknown';
   const runcError =
     'runc run failed: unable to start container process: exec: "x": executable file not found in $PATH';
-  t.equal(errorOfLog(logLine('error', runcError) + logLine('warning', 'later')), expected);
+  t.equal(parseRuntimeLogError(logLine('error', runcError) + logLine('warning', 'later')), expectedError);
   t.equal(
-    errorOfLog(
+    parseRuntimeLogError(
       '2026-01-01T00:00:00.1Z: warned\n2026-01-01T00:00:00.2Z: executable file `x` not found in $PATH: No such file\n',
     ),
-    expected,
+    expectedError,
   );
-  t.equal(errorOfLog('exec: "x": executable file not found in $PATH\n'), expected);
-  t.equal(errorOfLog(`${logLine('warning', 'first')}the runtime was killed\n`), 'the runtime was killed');
+  t.equal(parseRuntimeLogError('exec: "x": executable file not found in $PATH\n'), expectedError);
+  t.equal(parseRuntimeLogError(`${logLine('warning', 'first')}the runtime was killed\n`), 'the runtime was killed');
 });
 
 t.test('a privileged container gets a writable sysfs only where the node can mount one', async (t) => {

@@ -115,13 +115,13 @@ t.test('a sandbox is privileged if one of its containers is', async (t) => {
 
 t.test('only two conditions decide whether a runtime is ready, and systemd gets a slice', async (t) => {
   const directory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
-  let driver: 'SYSTEMD' | 'CGROUPFS' | undefined;
+  let cgroupDriver: 'SYSTEMD' | 'CGROUPFS' | undefined;
   let isConfigured = false;
   let parent: string | undefined;
   const stopServer = await serveCri(`${directory}/s`, {
     runtimeConfig: () => {
-      if (driver === undefined) throw new GrpcError(grpcCode.unimplemented, 'containerd 1');
-      return { linux: { cgroupDriver: driver } };
+      if (cgroupDriver === undefined) throw new GrpcError(grpcCode.unimplemented, 'containerd 1');
+      return { linux: { cgroupDriver: cgroupDriver } };
     },
     status: ({ verbose }) => {
       const runtimes = { runc: { options: isConfigured ? { SystemdCgroup: true } : null } };
@@ -157,10 +157,10 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
     [undefined, false, '/k8s.io'],
   ] as const;
   for (const [attempt, row] of table.entries()) {
-    [driver, isConfigured] = row;
+    [cgroupDriver, isConfigured] = row;
     await runtime.status();
     await runtime.CreateContainer('u', { ...container, attempt });
-    t.equal(parent, row[2], `driver ${driver}, SystemdCgroup ${isConfigured}`);
+    t.equal(parent, row[2], `driver ${cgroupDriver}, SystemdCgroup ${isConfigured}`);
   }
 });
 

@@ -82,15 +82,15 @@ t.test(
     const unknown =
       'rpc error: code = Unknown desc = failed to get sandbox runtime: no runtime for "kata" is configured';
     await eventually('an event', () => eventsOf(api, 'kata').includes(`${eventPrefix}${unknown}`));
-    const gone = 'failed to get RuntimeClass gone: runtimeclass.node.k8s.io "gone" not found';
-    await eventually('an event', () => eventsOf(api, 'gone').includes(`${eventPrefix}${gone}`));
+    const missingClassError = 'failed to get RuntimeClass gone: runtimeclass.node.k8s.io "gone" not found';
+    await eventually('an event', () => eventsOf(api, 'gone').includes(`${eventPrefix}${missingClassError}`));
     t.equal(main(api.pod('kata'))?.state?.running, undefined);
   },
 );
 
 /** The test server's connection handler. It ignores errors, because TCP probes reset their connections. */
-const handler = '(s) => s.on("error", () => {}).end("hello")';
-const server = `require("net").createServer(${handler}).listen(8080, process.env.POD_IP)`;
+const connectionHandler = '(s) => s.on("error", () => {}).end("hello")';
+const server = `require("net").createServer(${connectionHandler}).listen(8080, process.env.POD_IP)`;
 
 /** Checks exec, stats, logs and port-forward for the pods of both runtimes. */
 async function checkPodAccess(t: Test, runtime: ContainerRuntime): Promise<void> {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { architectures, compileProfile, type SyscallTable } from '@kubelab/launcher';
 import t from 'tap';
-import { defaultProfile, parseProfile } from '../../src/runtime/namespace/seccomp.js';
+import { buildDefaultProfile, parseProfile } from '../../src/runtime/namespace/seccomp.js';
 
 const syscallTables = architectures.amd64;
 const [x64, x86] = syscallTables as [SyscallTable, SyscallTable];
@@ -26,8 +26,8 @@ function runFilter(
   let accumulator = 0;
   for (let pc = 0; ; pc += 1) {
     const operand = instructions.getUint32(8 * pc + 4, true);
-    const jump = (holds: boolean) => {
-      pc += instructions.getUint8(8 * pc + (holds ? 2 : 3));
+    const jump = (isTaken: boolean) => {
+      pc += instructions.getUint8(8 * pc + (isTaken ? 2 : 3));
     };
     // The opcodes below are, in order: LD, AND, JA, JEQ, JGT, JGE and RET.
     const operation = instructions.getUint16(8 * pc, true);
@@ -43,8 +43,8 @@ function runFilter(
 }
 
 t.test('RuntimeDefault refuses calls that escape namespaces, unless a capability allows them', async () => {
-  const plain = compileProfile(defaultProfile('amd64', []), syscallTables);
-  const adminFilter = compileProfile(defaultProfile('amd64', ['CAP_SYS_ADMIN']), syscallTables);
+  const plain = compileProfile(buildDefaultProfile('amd64', []), syscallTables);
+  const adminFilter = compileProfile(buildDefaultProfile('amd64', ['CAP_SYS_ADMIN']), syscallTables);
   for (const name of ['read', 'openat', 'execve', 'futex_waitv', 'seccomp', 'ptrace'])
     assert.equal(runFilter(plain, name), allowAction, name);
   for (const name of ['mount', 'unshare', 'keyctl', 'bpf', 'chroot', 'io_uring_setup'])
@@ -69,7 +69,7 @@ t.test('RuntimeDefault refuses calls that escape namespaces, unless a capability
 
 t.test('each operator compares all 64 bits of an argument', async () => {
   const largeValue = 2n ** 33n + 5n;
-  const holds: Readonly<Record<string, (value: bigint) => boolean>> = {
+  const predicates: Readonly<Record<string, (value: bigint) => boolean>> = {
     SCMP_CMP_EQ: (value) => value === largeValue,
     SCMP_CMP_NE: (value) => value !== largeValue,
     SCMP_CMP_LT: (value) => value < largeValue,
@@ -78,7 +78,7 @@ t.test('each operator compares all 64 bits of an argument', async () => {
     SCMP_CMP_GE: (value) => value >= largeValue,
     SCMP_CMP_MASKED_EQ: (value) => (value & largeValue) === 4n,
   };
-  for (const [op, isTrue] of Object.entries(holds)) {
+  for (const [op, isTrue] of Object.entries(predicates)) {
     const conditionUnderTest = { index: 1, op, value: Number(largeValue), valueTwo: 4 };
     const args = [{ index: 0, op: 'SCMP_CMP_EQ', value: 7 }, conditionUnderTest];
     const syscalls = [{ names: ['read', 'of_a_later_kernel'], action: 'SCMP_ACT_ALLOW', args }];

@@ -113,11 +113,11 @@ export class SchedulerCache {
 
   /** Removes and returns the assumed pods that did not appear in time. */
   expire(nowMs: number): PodInfo[] {
-    const expired = [...this.#pods.values()].filter(
+    const expiredPods = [...this.#pods.values()].filter(
       ({ isAssumed, deadlineMs }) => isAssumed && deadlineMs !== undefined && deadlineMs <= nowMs,
     );
-    for (const assumed of expired) this.#remove(assumed);
-    return expired.map(({ info }) => info);
+    for (const assumed of expiredPods) this.#remove(assumed);
+    return expiredPods.map(({ info }) => info);
   }
 
   /** Returns the nodes that changed since the last call. The value of a deleted node is undefined. */

@@ -63,7 +63,7 @@ export class DomainCounts {
     return this.#domains.has(value);
   }
 
-  get domains(): number {
+  get domainCount(): number {
     return this.#domains.size;
   }
 

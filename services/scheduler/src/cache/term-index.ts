@@ -20,7 +20,7 @@ const termKinds: readonly TermKind[] = ['required', 'requiredAnti', 'preferred',
  */
 export class TermIndex {
   /** The terms of existing pods, by kind and then by the term's canonical text. */
-  readonly held: Readonly<Record<TermKind, TermsByText>> = {
+  readonly byKind: Readonly<Record<TermKind, TermsByText>> = {
     required: new Map(),
     requiredAnti: new Map(),
     preferred: new Map(),
@@ -42,7 +42,7 @@ export class TermIndex {
       const info = node.pods[index];
       if (info === undefined) continue;
       for (const kind of termKinds) {
-        for (const term of info.affinities[kind]) this.#adjustTerm(this.held[kind], term, node, sign);
+        for (const term of info.affinities[kind]) this.#adjustTerm(this.byKind[kind], term, node, sign);
       }
     }
   }

@@ -77,11 +77,11 @@ export function parseConfiguration(text: string): Configuration {
   const profiles = profileReaders.map((reader) => parseProfile(reader, percentage));
   const schedulerNames = profiles.map(({ schedulerName }) => schedulerName);
   if (new Set(schedulerNames).size !== schedulerNames.length) root.field('profiles').fail('schedulerName must be unique');
-  const defaults = defaultConfiguration.profiles.map((profile) => ({
+  const defaultProfiles = defaultConfiguration.profiles.map((profile) => ({
     ...profile,
     percentageOfNodesToScore: percentage,
   }));
-  return { backoffInitialMs, backoffMaxMs, profiles: profiles.length === 0 ? defaults : profiles };
+  return { backoffInitialMs, backoffMaxMs, profiles: profiles.length === 0 ? defaultProfiles : profiles };
 }
 
 /** Reads percentageOfNodesToScore. 0 means unset, in which case the default depends on the cluster size. */
@@ -136,7 +136,7 @@ function parsePluginName(reader: ConfigReader): string {
   return name;
 }
 
-const emptySet: PluginSet = { enabled: [], disabled: [] };
+const emptyPluginSet: PluginSet = { enabled: [], disabled: [] };
 
 /** Creates the plugins and assigns them to the extension points of the configuration. Throws ConfigError. */
 export function createProfile(configuration: ProfileConfiguration, handle: Handle): Profile {
@@ -144,23 +144,23 @@ export function createProfile(configuration: ProfileConfiguration, handle: Handl
   const instances = new Map<string, Plugin>();
   for (const { name, create } of allPlugins) instances.set(name, create(args.get(name), handle));
   const weights = new Map(allPlugins.map(({ name, weight }) => [name, weight ?? 1]));
-  const multiPointNames = resolveMultiPoint(pluginSets.get('multiPoint') ?? emptySet, weights);
+  const multiPointNames = resolveMultiPoint(pluginSets.get('multiPoint') ?? emptyPluginSet, weights);
   const pluginsAt = (point: ExtensionPoint): Plugin[] => {
-    const { enabled, disabled } = pluginSets.get(point) ?? emptySet;
+    const { enabled, disabled } = pluginSets.get(point) ?? emptyPluginSet;
     if (point === 'score')
       for (const { name, weight } of enabled) if (weight !== undefined) weights.set(name, weight);
-    const explicit = enabled.map(({ name }) => name);
+    const explicitNames = enabled.map(({ name }) => name);
     const inherited = disabled.includes('*')
       ? []
       : multiPointNames.filter((name) => !disabled.includes(name));
     // Plugins that are both inherited from multiPoint and enabled explicitly run first.
-    const overriding = explicit.filter((name) => inherited.includes(name));
-    const orderedNames = new Set([...overriding, ...inherited, ...explicit]);
+    const overriding = explicitNames.filter((name) => inherited.includes(name));
+    const orderedNames = new Set([...overriding, ...inherited, ...explicitNames]);
     const pointPlugins: Plugin[] = [];
     for (const name of orderedNames) {
       const plugin = instances.get(name);
       if (plugin !== undefined && implementsPoint(plugin, point)) pointPlugins.push(plugin);
-      else if (explicit.includes(name))
+      else if (explicitNames.includes(name))
         throw new ConfigError(`profile ${schedulerName}: plugin ${name} does not extend ${point}`);
     }
     return pointPlugins;

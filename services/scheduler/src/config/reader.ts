@@ -40,11 +40,11 @@ export class ConfigReader {
     return new ConfigReader(
       propertiesOf(this.value)[name],
       `${this.path}.${name}`,
-      this.#entry(name)?.node ?? this.#yamlNode,
+      this.#yamlField(name)?.node ?? this.#yamlNode,
     );
   }
 
-  #entry(name: string) {
+  #yamlField(name: string) {
     return this.#yamlNode?.is === 'map' ? this.#yamlNode.fields.get(name) : undefined;
   }
 
@@ -54,7 +54,7 @@ export class ConfigReader {
     if (typeof this.value !== 'object' || Array.isArray(this.value)) this.fail('must be an object');
     const unknown = Object.keys(propertiesOf(this.value)).find((name) => !names.includes(name));
     if (unknown !== undefined)
-      throw new ConfigError(`${this.path}: unknown field "${unknown}"`, this.#entry(unknown)?.line);
+      throw new ConfigError(`${this.path}: unknown field "${unknown}"`, this.#yamlField(unknown)?.line);
     return this;
   }
 

@@ -43,10 +43,10 @@ export class AssumedAllocations {
   /** Returns the ids of the devices of all stored and assumed allocations. */
   devicesInUse(): Set<string> {
     this.#dropObserved();
-    const holders = [...this.#claims.list().map(({ status }) => status), ...this.#byUid.values()];
-    const results = holders.flatMap((holder) => holder?.allocation?.devices?.results ?? []);
-    const exclusive = results.filter(({ adminAccess }) => adminAccess !== true);
-    return new Set(exclusive.map(({ driver, pool, device }) => `${driver}/${pool}/${device}`));
+    const allocationHolders = [...this.#claims.list().map(({ status }) => status), ...this.#byUid.values()];
+    const results = allocationHolders.flatMap((holder) => holder?.allocation?.devices?.results ?? []);
+    const exclusiveResults = results.filter(({ adminAccess }) => adminAccess !== true);
+    return new Set(exclusiveResults.map(({ driver, pool, device }) => `${driver}/${pool}/${device}`));
   }
 
   #dropObserved(): void {

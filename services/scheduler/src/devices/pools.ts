@@ -26,7 +26,7 @@ export interface Pool {
   /** False while its driver has published only some slices of the latest generation. */
   readonly isComplete: boolean;
   /** The name of a device that is in two slices, which makes the pool invalid. */
-  readonly duplicate: string | undefined;
+  readonly duplicateDeviceName: string | undefined;
   readonly devices: readonly OfferedDevice[];
 }
 
@@ -70,6 +70,6 @@ function poolOf(id: string, slices: readonly ResourceSlice[], rules: readonly De
     }),
   );
   const lastByName = new Map(devices.map(({ device }) => [device.name, device]));
-  const duplicate = devices.find(({ device }) => lastByName.get(device.name) !== device)?.device.name;
-  return { id, devices, duplicate, isComplete: currentSlices.length === currentSlices[0]?.pool.resourceSliceCount };
+  const duplicateDeviceName = devices.find(({ device }) => lastByName.get(device.name) !== device)?.device.name;
+  return { id, devices, duplicateDeviceName, isComplete: currentSlices.length === currentSlices[0]?.pool.resourceSliceCount };
 }

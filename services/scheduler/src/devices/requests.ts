@@ -61,14 +61,14 @@ export function requestsOf(
           name,
           deviceClassName,
           allocationMode,
-          count: exact = 1,
+          count: exactCount = 1,
           selectors = [],
           tolerations,
         } = entry;
         const deviceClass = classes.get(deviceClassName);
         if (deviceClass === undefined)
           return `request ${name}: device class ${deviceClassName} does not exist`;
-        const count = allocationMode === 'All' ? 'all' : Number(exact);
+        const count = allocationMode === 'All' ? 'all' : Number(exactCount);
         alternatives.push({
           claim,
           name,

@@ -132,9 +132,9 @@ export class DeviceSearch {
    * Returns the pool's matching devices. With allocationMode All, unavailable devices are included, so that
    * the request fails instead of getting a subset.
    */
-  #candidatesIn({ id, devices, duplicate, isComplete }: Pool, alternative: Alternative): OfferedDevice[] {
+  #candidatesIn({ id, devices, duplicateDeviceName, isComplete }: Pool, alternative: Alternative): OfferedDevice[] {
     const wantsAll = alternative.count === 'all';
-    if (wantsAll && (!isComplete || duplicate !== undefined)) {
+    if (wantsAll && (!isComplete || duplicateDeviceName !== undefined)) {
       const request = `claim ${keyOf(alternative.claim)}, request ${alternative.name}`;
       const state = isComplete ? 'invalid' : 'being updated';
       throw new AllocationError(
@@ -145,9 +145,9 @@ export class DeviceSearch {
       (offered) =>
         (wantsAll || this.#isAvailable(alternative, offered)) && matchesDevice(alternative, offered),
     );
-    if (duplicate === undefined || matchingDevices[0] === undefined) return matchingDevices;
+    if (duplicateDeviceName === undefined || matchingDevices[0] === undefined) return matchingDevices;
     throw new AllocationError(
-      `pool ${matchingDevices[0].slice.pool.name} is invalid: duplicate device name ${duplicate}`,
+      `pool ${matchingDevices[0].slice.pool.name} is invalid: duplicate device name ${duplicateDeviceName}`,
     );
   }
 }

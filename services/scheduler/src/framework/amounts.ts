@@ -130,8 +130,8 @@ export function podRequests(pod: Pod, options: { readonly withDefaults: boolean 
   raiseToMax(total, peak);
   for (const name in podLevel) {
     const currentQuantity = pod.status?.resources?.requests?.[name];
-    const desired = currentQuantity !== undefined && isInfeasible(pod) ? currentQuantity : podLevel[name];
-    total.set(name, Math.max(quantityOf(name, desired ?? '0'), quantityOf(name, currentQuantity ?? '0')));
+    const desiredQuantity = currentQuantity !== undefined && isInfeasible(pod) ? currentQuantity : podLevel[name];
+    total.set(name, Math.max(quantityOf(name, desiredQuantity ?? '0'), quantityOf(name, currentQuantity ?? '0')));
   }
   addQuantities(total, spec?.overhead);
   return toAmounts(total);

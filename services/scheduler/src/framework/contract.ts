@@ -145,7 +145,7 @@ export interface QueueingHint {
   /**
    * Returns whether the event may make the pod schedulable. If omitted, every listed event requeues the pod.
    */
-  helps?(pod: PodInfo, event: ClusterEvent): boolean;
+  shouldRequeue?(pod: PodInfo, event: ClusterEvent): boolean;
 }
 
 export interface QueuedPod {

@@ -17,7 +17,7 @@ export interface Diagnosis {
 }
 
 /** Returns a summary: `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.` */
-export function fitMessage(diagnosis: Diagnosis): string {
+export function formatFitError(diagnosis: Diagnosis): string {
   const prefix = `0/${diagnosis.nodes} nodes are available:`;
   if (diagnosis.preFilterRejection !== undefined) return `${prefix} ${diagnosis.preFilterRejection.reasons.join(', ')}.`;
   const nodeCountByReason = new Map<string, number>();

@@ -1,6 +1,6 @@
 import type { Snapshot } from '../cache/snapshot.js';
 import type { FailedCycle, NodeFilter, Nominations, Plugin, PostFilterResult } from './contract.js';
-import { type Diagnosis, fitMessage } from './fit-error.js';
+import { type Diagnosis, formatFitError } from './fit-error.js';
 import type { NodeInfo } from './node-info.js';
 import type { PodInfo } from './pod-info.js';
 import type { Profile } from './profile.js';
@@ -11,14 +11,14 @@ import { countStatuses, type RejectedNode, type Status, unresolvable } from './s
  * The search does not stop early before it has found this many feasible nodes (minFeasibleNodesToFind of
  * kube-scheduler).
  */
-const feasibleMin = 100;
+const feasibleNodesMin = 100;
 const percentageMin = 5;
 
 export type Decision =
   | {
       readonly kind: 'fits';
       readonly node: NodeInfo;
-      readonly feasible: readonly NodeInfo[];
+      readonly feasibleNodes: readonly NodeInfo[];
       readonly refused: readonly RejectedNode[];
       /** Undefined if only one node was feasible, because nothing had to be scored. */
       readonly scored: NodeScores | undefined;
@@ -53,10 +53,10 @@ export interface CycleContext {
  * nodes, 5 % of more than 5,600.
  */
 export function feasibleNodesToFind(nodes: number, percentage: number | undefined): number {
-  if (nodes < feasibleMin) return nodes;
+  if (nodes < feasibleNodesMin) return nodes;
   const adaptivePercentage = Math.max(percentageMin, 50 - Math.floor(nodes / 125));
   const targetCount = Math.floor((nodes * (percentage ?? adaptivePercentage)) / 100);
-  return Math.min(nodes, Math.max(feasibleMin, targetCount));
+  return Math.min(nodes, Math.max(feasibleNodesMin, targetCount));
 }
 
 /**
@@ -76,20 +76,20 @@ export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
     };
   }
   const search = new NodeSearch(context, pod);
-  const feasible = search.run();
+  const feasibleNodes = search.run();
   const refused = search.rejectedNodes;
   if (search.pluginError !== undefined) {
     const { reasons, plugin } = search.pluginError;
     return { kind: 'error', message: `running "${plugin}" filter plugin: ${reasons.join(', ')}`, plugin };
   }
-  const [only] = feasible;
+  const [only] = feasibleNodes;
   if (only === undefined) return unschedulableDecision(context, search);
-  if (feasible.length === 1) return { kind: 'fits', node: only, feasible, refused, scored: undefined };
-  const scored = scoreNodes(profile, pod, feasible, snapshot);
+  if (feasibleNodes.length === 1) return { kind: 'fits', node: only, feasibleNodes, refused, scored: undefined };
+  const scored = scoreNodes(profile, pod, feasibleNodes, snapshot);
   return {
     kind: 'fits',
-    node: selectBestNode(feasible, scored.totals, context.random),
-    feasible,
+    node: selectBestNode(feasibleNodes, scored.totals, context.random),
+    feasibleNodes,
     refused,
     scored,
   };
@@ -101,17 +101,17 @@ function selectBestNode(
   totals: readonly number[],
   random: CycleContext['random'],
 ): NodeInfo {
-  let highest = Number.NEGATIVE_INFINITY;
+  let highestScore = Number.NEGATIVE_INFINITY;
   let ties = 0;
   for (const total of totals) {
-    if (total > highest) {
-      highest = total;
+    if (total > highestScore) {
+      highestScore = total;
       ties = 1;
-    } else if (total === highest) ties += 1;
+    } else if (total === highestScore) ties += 1;
   }
   let tiesToSkip = ties > 1 ? random.int(ties) : 0;
-  let bestIndex = totals.indexOf(highest);
-  for (; tiesToSkip > 0; tiesToSkip -= 1) bestIndex = totals.indexOf(highest, bestIndex + 1);
+  let bestIndex = totals.indexOf(highestScore);
+  for (; tiesToSkip > 0; tiesToSkip -= 1) bestIndex = totals.indexOf(highestScore, bestIndex + 1);
   const node = nodes[bestIndex];
   if (node === undefined) throw new Error('there is no node to choose from');
   return node;
@@ -124,8 +124,8 @@ function unschedulableDecision(context: CycleContext, search: NodeSearch): Decis
   for (const status of [exclusionStatus, preFilterRejection]) if (status !== undefined) plugins.add(status.plugin);
   const postFilterResult = context.dryRun === true ? undefined : postFilter(context.profile, search.toFailedCycle());
   const message = postFilterResult?.message
-    ? `${fitMessage(diagnosis)} ${postFilterResult.message}`
-    : fitMessage(diagnosis);
+    ? `${formatFitError(diagnosis)} ${postFilterResult.message}`
+    : formatFitError(diagnosis);
   return { kind: 'unfit', message, diagnosis, plugins, nominatedNode: postFilterResult?.nominatedNode };
 }
 

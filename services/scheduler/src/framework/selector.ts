@@ -49,10 +49,10 @@ export function selectorWithKeys(
 ): Selector {
   const requirements = requirementsOf(selector);
   if (requirements === undefined) return matchNothing;
-  const extra = (labelKeys: readonly string[] | undefined, operator: 'In' | 'NotIn') =>
+  const requirementsForKeys = (labelKeys: readonly string[] | undefined, operator: 'In' | 'NotIn') =>
     (labelKeys ?? []).flatMap((key): Requirement[] => {
       const value = getField(labels, key);
       return value === undefined ? [] : [{ key, operator, values: [value] }];
     });
-  return selectorOf([...requirements, ...extra(keys.match, 'In'), ...extra(keys.mismatch, 'NotIn')]);
+  return selectorOf([...requirements, ...requirementsForKeys(keys.match, 'In'), ...requirementsForKeys(keys.mismatch, 'NotIn')]);
 }

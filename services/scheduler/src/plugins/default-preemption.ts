@@ -1,6 +1,6 @@
 import { ApiError } from '@kubelab/api';
 import type { FailedCycle, Handle, Plugin, PostFilterResult } from '../framework/contract.js';
-import { fitMessage } from '../framework/fit-error.js';
+import { formatFitError } from '../framework/fit-error.js';
 import type { NodeInfo } from '../framework/node-info.js';
 import type { PodInfo } from '../framework/pod-info.js';
 import { type RejectedNode, type Status, unresolvable } from '../framework/status.js';
@@ -16,7 +16,7 @@ import {
 
 const name = 'DefaultPreemption';
 /** The maximum number of concurrent pod deletions in one preemption. */
-const deletionsMax = 16;
+const concurrentDeletionsMax = 16;
 const noVictims = unresolvable(name, 'No preemption victims found for incoming pod');
 const notHelpful = unresolvable(name, 'Preemption is not helpful for scheduling');
 const preemptionInProgress = unresolvable(name, 'waiting for the preemption for this pod to be finished');
@@ -60,7 +60,7 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
       const { pod } = failedCycle;
       const preemption = { isDue: false };
       activePreemptions.set(pod.key, preemption);
-      void evict(bestCandidate, pod, handle).then((hasSucceeded) => {
+      void evictVictims(bestCandidate, pod, handle).then((hasSucceeded) => {
         activePreemptions.delete(pod.key);
         if (!hasSucceeded) handle.retry(pod);
         else if (preemption.isDue) handle.activate(pod);
@@ -102,7 +102,7 @@ function isBeingPreempted({ pod, terminating }: PodInfo): boolean {
  */
 function noCandidateResult({ snapshot }: FailedCycle, rejectedNodes: readonly RejectedNode[]): PostFilterResult {
   const nodes = snapshot.nodes.length;
-  const text = fitMessage({ nodes, rejectedNodes, exclusionStatus: notHelpful, preFilterRejection: undefined });
+  const text = formatFitError({ nodes, rejectedNodes, exclusionStatus: notHelpful, preFilterRejection: undefined });
   return { nominatedNode: '', message: `preemption: ${text}` };
 }
 
@@ -185,20 +185,20 @@ function selectVictims(
 }
 
 /** Deletes the victims. Returns false if an API call failed, so that some victims may remain. */
-async function evict({ node, victims }: Candidate, preemptor: PodInfo, handle: Handle): Promise<boolean> {
+async function evictVictims({ node, victims }: Candidate, preemptor: PodInfo, handle: Handle): Promise<boolean> {
   handle.preempted?.(victims.length);
   try {
     // Clear the nominations of lower-priority pods on this node, so that they are rescheduled immediately.
-    const displaced = handle.nominations
+    const displacedPods = handle.nominations
       .on(node.name)
       .filter(({ priority }) => priority < preemptor.priority);
-    for (const other of displaced) await handle.actions.clearNomination(other);
+    for (const other of displacedPods) await handle.actions.clearNomination(other);
     const remainingVictims = [...victims];
     const deleteRemaining = async (): Promise<void> => {
       for (let victim = remainingVictims.shift(); victim !== undefined; victim = remainingVictims.shift())
         await handle.actions.preempt(victim, preemptor, node.name);
     };
-    await Promise.all(Array.from({ length: Math.min(deletionsMax, remainingVictims.length) }, deleteRemaining));
+    await Promise.all(Array.from({ length: Math.min(concurrentDeletionsMax, remainingVictims.length) }, deleteRemaining));
     return true;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;

@@ -176,7 +176,7 @@ function queueingHints(listers: Listers): QueueingHint[] {
     },
     {
       on: ['ResourceClaim/Change'],
-      helps: ({ pod }, event) => {
+      shouldRequeue: ({ pod }, event) => {
         const claims = resourceClaimsOf(pod, listers);
         if (!('object' in event) || typeof claims === 'string') return false;
         const { object, before } = event;
@@ -188,7 +188,7 @@ function queueingHints(listers: Listers): QueueingHint[] {
     {
       // A failed binding also emits this event, and releases the devices assumed for that pod.
       on: ['AssignedPod/Delete'],
-      helps: (_info, event) => {
+      shouldRequeue: (_info, event) => {
         const deletedPod = 'pod' in event ? event.pod.before : undefined;
         return deletedPod?.spec?.resourceClaims !== undefined && deletedPod.status?.startTime === undefined;
       },

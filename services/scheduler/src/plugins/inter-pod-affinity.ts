@@ -40,7 +40,7 @@ export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<H
     hints: [
       {
         on: ['AssignedPod/Add', 'AssignedPod/UpdateLabel', 'AssignedPod/Delete'],
-        helps: (info, event) => {
+        shouldRequeue: (info, event) => {
           if (!('pod' in event)) return false;
           const { required, requiredAnti } = info.affinities;
           const { before, after } = event.pod;
@@ -60,7 +60,7 @@ export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<H
       { on: ['TargetPod/UpdateLabel', 'Node/Add'] },
       {
         on: ['Node/UpdateLabel'],
-        helps: ({ affinities: { required, requiredAnti } }, event) =>
+        shouldRequeue: ({ affinities: { required, requiredAnti } }, event) =>
           required.length + requiredAnti.length === 0 || changesDomain(event, [...required, ...requiredAnti]),
       },
     ],
@@ -167,7 +167,7 @@ class AffinityFilter implements NodeFilter {
       };
     });
     const existingAntiAffinity: TopologyCounts[] = [];
-    for (const { term, domains } of snapshot.terms.held.requiredAnti.values()) {
+    for (const { term, domains } of snapshot.terms.byKind.requiredAnti.values()) {
       if (!termMatches(term, info, labelsOf)) continue;
       const hasTerm = (otherPod: PodInfo) =>
         otherPod.affinities.requiredAnti.some(({ text }) => text === term.text);
@@ -259,9 +259,9 @@ function createAffinityScorer(
   addIncomingTerms(preferred, 1);
   addIncomingTerms(preferredAnti, -1);
   const hasPreferredTerms = preferred.length + preferredAnti.length > 0;
-  const { held } = snapshot.terms;
-  const addExistingTerms = (kind: keyof typeof held, weightOf: (term: AffinityTerm) => number) => {
-    for (const { term, domains } of held[kind].values()) {
+  const { byKind } = snapshot.terms;
+  const addExistingTerms = (kind: keyof typeof byKind, weightOf: (term: AffinityTerm) => number) => {
+    for (const { term, domains } of byKind[kind].values()) {
       const weight = weightOf(term);
       if (weight !== 0 && termMatches(term, info, lookup.labelsOf))
         weightedTerms.push({ topologyKey: term.topologyKey, weight, in: (domain) => domains.get(domain) ?? 0 });

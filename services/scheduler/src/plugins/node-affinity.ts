@@ -41,7 +41,7 @@ export function nodeAffinity(args: { readonly addedAffinity?: NodeAffinity } = {
   const addedPreferences = compilePreferences(
     args.addedAffinity?.preferredDuringSchedulingIgnoredDuringExecution,
   );
-  const fits = (info: PodInfo, node: Node) =>
+  const matchesAllAffinity = (info: PodInfo, node: Node) =>
     (matchesAdded === undefined || matchesAdded(node)) &&
     (info.requiredNodes === undefined || info.requiredNodes(node));
   return {
@@ -74,10 +74,10 @@ export function nodeAffinity(args: { readonly addedAffinity?: NodeAffinity } = {
     hints: [
       {
         on: ['Node/Add', 'Node/UpdateLabel'],
-        helps: (info, event) => {
+        shouldRequeue: (info, event) => {
           if (!('node' in event) || event.node.after === undefined) return false;
           const { before, after } = event.node;
-          return fits(info, after) && (before === undefined || !fits(info, before));
+          return matchesAllAffinity(info, after) && (before === undefined || !matchesAllAffinity(info, before));
         },
       },
     ],

@@ -19,7 +19,7 @@ export function nodeName(): Plugin {
     hints: [
       {
         on: ['Node/Add'],
-        helps: ({ pod }, event) => 'node' in event && event.node.after?.metadata.name === pod.spec?.nodeName,
+        shouldRequeue: ({ pod }, event) => 'node' in event && event.node.after?.metadata.name === pod.spec?.nodeName,
       },
     ],
   };

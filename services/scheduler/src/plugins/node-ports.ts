@@ -21,7 +21,7 @@ export function nodePorts(): Plugin {
     hints: [
       {
         on: ['AssignedPod/Delete'],
-        helps: ({ hostPorts }, event) =>
+        shouldRequeue: ({ hostPorts }, event) =>
           'pod' in event &&
           event.pod.before !== undefined &&
           hostPortsConflict(hostPorts, createPodInfo(event.pod.before).hostPorts),

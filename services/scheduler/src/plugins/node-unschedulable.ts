@@ -20,14 +20,14 @@ export function nodeUnschedulable(): Plugin {
     hints: [
       {
         on: ['Node/Add', 'Node/UpdateTaint'],
-        helps: (_pod, event) =>
+        shouldRequeue: (_pod, event) =>
           'node' in event &&
           event.node.after?.spec?.unschedulable !== true &&
           (event.node.before === undefined || event.node.before.spec?.unschedulable === true),
       },
       {
         on: ['TargetPod/UpdateToleration'],
-        helps: (_info, event) => 'pod' in event && toleratesCordon(event.pod.after?.spec?.tolerations),
+        shouldRequeue: (_info, event) => 'pod' in event && toleratesCordon(event.pod.after?.spec?.tolerations),
       },
     ],
   };

@@ -28,7 +28,7 @@ export interface Budget {
   readonly namespace: string | undefined;
   readonly selector: Selector;
   /** Pods that the apiserver is already evicting. */
-  readonly disrupted: Readonly<Record<string, string>>;
+  readonly disruptedPods: Readonly<Record<string, string>>;
   readonly disruptionsAllowed: number;
 }
 
@@ -36,7 +36,7 @@ export function compileBudgets(budgets: readonly PodDisruptionBudget[]): Budget[
   return budgets.map(({ metadata, spec, status }) => ({
     namespace: metadata.namespace,
     selector: compileSelector(spec?.selector),
-    disrupted: status?.disruptedPods ?? {},
+    disruptedPods: status?.disruptedPods ?? {},
     disruptionsAllowed: status?.disruptionsAllowed ?? 0,
   }));
 }
@@ -58,7 +58,7 @@ export function splitByBudget(
     for (const budget of remainingBudgets) {
       if (budget.namespace !== info.namespace || budget.selector.isEmpty) continue;
       // A pod that the apiserver is already evicting must not count twice.
-      if (!budget.selector.matches(info.labels) || Object.hasOwn(budget.disrupted, info.pod.metadata.name))
+      if (!budget.selector.matches(info.labels) || Object.hasOwn(budget.disruptedPods, info.pod.metadata.name))
         continue;
       budget.disruptionsAllowed -= 1;
       if (budget.disruptionsAllowed < 0) isViolated = true;
@@ -85,9 +85,9 @@ const criteria: readonly ((candidate: Candidate) => number)[] = [
 
 /** Returns the earliest start time among the victims with the highest priority. */
 function earliestStartMs(victims: readonly PodInfo[]): number {
-  const highest = victims[0]?.priority;
+  const highestPriority = victims[0]?.priority;
   return Math.min(
-    ...victims.filter(({ priority }) => priority === highest).map(({ startedMs }) => startedMs),
+    ...victims.filter(({ priority }) => priority === highestPriority).map(({ startedMs }) => startedMs),
   );
 }
 

@@ -122,7 +122,7 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
       { on: ['AssignedPod/Delete'] },
       {
         on: ['AssignedPod/ScaleDown'],
-        helps: (info, event) =>
+        shouldRequeue: (info, event) =>
           'pod' in event &&
           event.pod.before !== undefined &&
           event.pod.after !== undefined &&
@@ -131,7 +131,7 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
       { on: ['TargetPod/ScaleDown'] },
       {
         on: ['Node/Add', 'Node/UpdateAllocatable'],
-        helps: ({ requests }, event) => {
+        shouldRequeue: ({ requests }, event) => {
           if (!('node' in event) || event.node.after === undefined) return false;
           const { amounts, podsMax } = nodeAmounts(event.node.after);
           const isLargeEnough = (resource: string, amount: number) =>

@@ -12,7 +12,7 @@ import {
 } from '../framework/selector.js';
 import { untoleratedTaint } from '../framework/tolerations.js';
 
-export const hostname = 'kubernetes.io/hostname';
+export const hostnameLabel = 'kubernetes.io/hostname';
 
 /** A compiled TopologySpreadConstraint. */
 export interface SpreadConstraint {
@@ -34,7 +34,7 @@ export type DefaultConstraint = Pick<
  * https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/#internal-default-constraints
  */
 export const systemDefaults: readonly DefaultConstraint[] = [
-  { topologyKey: hostname, maxSkew: 3, whenUnsatisfiable: 'ScheduleAnyway' },
+  { topologyKey: hostnameLabel, maxSkew: 3, whenUnsatisfiable: 'ScheduleAnyway' },
   { topologyKey: 'topology.kubernetes.io/zone', maxSkew: 5, whenUnsatisfiable: 'ScheduleAnyway' },
 ];
 
@@ -107,7 +107,7 @@ function defaultSelector({ metadata }: Pod, listers: Listers): Selector | undefi
   return compileSelector(mergedSelector);
 }
 
-export function hasAllKeys(labels: Labels, constraints: readonly SpreadConstraint[]): boolean {
+export function hasAllTopologyKeys(labels: Labels, constraints: readonly SpreadConstraint[]): boolean {
   for (const { topologyKey } of constraints) if (getField(labels, topologyKey) === undefined) return false;
   return true;
 }
@@ -162,7 +162,7 @@ export function spreadQuery(
   return {
     key,
     topologyKey: constraint.topologyKey,
-    includes: (node) => hasAllKeys(node.labels, required) && includesNode(constraint, info, node),
+    includes: (node) => hasAllTopologyKeys(node.labels, required) && includesNode(constraint, info, node),
     countPods: (node) => countMatchingPods(node, info.namespace, selector),
   };
 }

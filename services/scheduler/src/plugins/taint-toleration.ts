@@ -70,7 +70,7 @@ export function taintToleration(): Plugin {
     hints: [
       {
         on: ['Node/Add', 'Node/UpdateTaint'],
-        helps: ({ pod }, event) => {
+        shouldRequeue: ({ pod }, event) => {
           const isTolerated = (node: Node | undefined) =>
             node !== undefined &&
             untoleratedTaint(pod.spec?.tolerations ?? [], node.spec?.taints) === undefined;

@@ -10,8 +10,8 @@ import {
   type DefaultConstraint,
   defaultConstraints,
   explicitConstraints,
-  hasAllKeys,
-  hostname,
+  hasAllTopologyKeys,
+  hostnameLabel,
   includesNode,
   type SpreadConstraint,
   spreadQuery,
@@ -52,13 +52,13 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
       if (constraints.length === 0) return undefined;
       // With the system's default constraints, a node need not have every topology key, so that pods are
       // spread over hosts in a cluster without zones.
-      const everyKey = !isSystem || (info.pod.spec?.topologySpreadConstraints ?? []).length > 0;
-      return spreadScorer(info, constraints, { nodes, snapshot, everyKey });
+      const requiresAllKeys = !isSystem || (info.pod.spec?.topologySpreadConstraints ?? []).length > 0;
+      return spreadScorer(info, constraints, { nodes, snapshot, requiresAllKeys });
     },
     hints: [
       {
         on: ['AssignedPod/Add', 'AssignedPod/Delete', 'AssignedPod/UpdateLabel'],
-        helps: ({ pod, namespace }, event) => {
+        shouldRequeue: ({ pod, namespace }, event) => {
           if (!('pod' in event)) return false;
           return constraintsOf(pod, 'DoNotSchedule').some(({ selector }) => {
             const isCounted = (other: Pod | undefined) =>
@@ -70,7 +70,7 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
       { on: ['TargetPod/UpdateLabel', 'TargetPod/UpdateToleration'] },
       {
         on: ['Node/Add', 'Node/Delete', 'Node/UpdateLabel', 'Node/UpdateTaint'],
-        helps: ({ pod, requiredNodes }, event) => {
+        shouldRequeue: ({ pod, requiredNodes }, event) => {
           if (!('node' in event)) return false;
           const constraints = constraintsOf(pod, 'DoNotSchedule');
           if (
@@ -80,7 +80,7 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
           )
             return false;
           return [event.node.before, event.node.after].some(
-            (node) => node !== undefined && hasAllKeys(node.metadata.labels, constraints),
+            (node) => node !== undefined && hasAllTopologyKeys(node.metadata.labels, constraints),
           );
         },
       },
@@ -102,13 +102,13 @@ interface HardConstraint {
 
 class SpreadFilter implements NodeFilter {
   readonly #info: PodInfo;
-  readonly #hard: readonly HardConstraint[];
+  readonly #hardConstraints: readonly HardConstraint[];
   readonly #constraints: readonly SpreadConstraint[];
 
   constructor(info: PodInfo, constraints: readonly SpreadConstraint[], snapshot: Snapshot) {
     this.#info = info;
     this.#constraints = constraints;
-    this.#hard = constraints.map((constraint) => ({
+    this.#hardConstraints = constraints.map((constraint) => ({
       constraint,
       counts: snapshot.countByDomain(spreadQuery(constraint, info, constraints)),
       self: constraint.selector.matches(info.labels) ? 1 : 0,
@@ -117,11 +117,11 @@ class SpreadFilter implements NodeFilter {
   }
 
   filter({ labels }: NodeInfo): Status | undefined {
-    for (const { constraint, counts, self, adjustments } of this.#hard) {
+    for (const { constraint, counts, self, adjustments } of this.#hardConstraints) {
       const domain = getField(labels, constraint.topologyKey);
       if (domain === undefined) return noLabel;
       const pods = counts.in(domain) + (adjustments.size === 0 ? 0 : (adjustments.get(domain) ?? 0));
-      const hasMinDomains = counts.domains >= constraint.minDomains;
+      const hasMinDomains = counts.domainCount >= constraint.minDomains;
       const lowest = hasMinDomains ? (adjustments.size === 0 ? counts.lowest() : counts.lowest(domain, pods)) : 0;
       if (pods + self - lowest > constraint.maxSkew) return tooSkewed;
     }
@@ -139,8 +139,8 @@ class SpreadFilter implements NodeFilter {
   #adjustCounts(other: PodInfo, node: NodeInfo, sign: 1 | -1): void {
     // Terminating pods are not part of the counts.
     if (other.namespace !== this.#info.namespace || other.terminating) return;
-    if (!hasAllKeys(node.labels, this.#constraints)) return;
-    for (const { constraint, adjustments } of this.#hard) {
+    if (!hasAllTopologyKeys(node.labels, this.#constraints)) return;
+    for (const { constraint, adjustments } of this.#hardConstraints) {
       if (constraint.selector.isEmpty || !constraint.selector.matches(other.labels)) continue;
       if (!includesNode(constraint, this.#info, node)) continue;
       const domain = getField(node.labels, constraint.topologyKey) ?? '';
@@ -159,19 +159,19 @@ class SpreadFilter implements NodeFilter {
 function spreadScorer(
   info: PodInfo,
   constraints: readonly SpreadConstraint[],
-  options: { readonly nodes: readonly NodeInfo[]; readonly snapshot: Snapshot; readonly everyKey: boolean },
+  options: { readonly nodes: readonly NodeInfo[]; readonly snapshot: Snapshot; readonly requiresAllKeys: boolean },
 ): NodeScorer {
-  const { nodes, snapshot, everyKey } = options;
-  const required = everyKey ? constraints : [];
-  const eligibleNodes = everyKey ? nodes.filter(({ labels }) => hasAllKeys(labels, constraints)) : nodes;
+  const { nodes, snapshot, requiresAllKeys } = options;
+  const required = requiresAllKeys ? constraints : [];
+  const eligibleNodes = requiresAllKeys ? nodes.filter(({ labels }) => hasAllTopologyKeys(labels, constraints)) : nodes;
   const soft = constraints.map((constraint) => {
-    const isHost = constraint.topologyKey === hostname;
+    const isHost = constraint.topologyKey === hostnameLabel;
     const size = isHost ? eligibleNodes.length : countDomains(eligibleNodes, constraint.topologyKey);
     const counts = snapshot.countByDomain(spreadQuery(constraint, info, required));
     return { constraint, counts, weight: Math.log(size + 2) };
   });
   const isIgnored = (node: NodeInfo) =>
-    eligibleNodes.length < nodes.length && !hasAllKeys(node.labels, constraints);
+    eligibleNodes.length < nodes.length && !hasAllTopologyKeys(node.labels, constraints);
   return {
     score: (node) => {
       if (isIgnored(node)) return 0;

@@ -28,7 +28,7 @@ export function claimKey({ metadata }: PersistentVolumeClaim): string {
 /** Requeues a pod when one of its PVCs changes. */
 export const podPvcChangedHint: QueueingHint = {
   on: ['PersistentVolumeClaim/Change'],
-  helps: ({ claimKeys }, event) => 'object' in event && claimKeys.includes(claimKey(event.object)),
+  shouldRequeue: ({ claimKeys }, event) => 'object' in event && claimKeys.includes(claimKey(event.object)),
 };
 
 export function storageClassOf(claim: PersistentVolumeClaim): string {

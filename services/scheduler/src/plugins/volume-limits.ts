@@ -4,7 +4,7 @@ import { unschedulable } from '../framework/status.js';
 import { podPvcChangedHint, storageClassOf } from './volume-claims.js';
 
 const name = 'NodeVolumeLimits';
-const exceeded = unschedulable(name, 'node(s) exceed max volume count');
+const limitExceeded = unschedulable(name, 'node(s) exceed max volume count');
 
 /**
  * Enforces the maximum number of volumes per driver, which CSINode defines. A volume that several pods use
@@ -55,7 +55,7 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
               volumeIdsByDriver.set(driver, ids);
               if (ids.has(id)) continue;
               ids.add(id);
-              if (ids.size > (limits.get(driver) ?? Number.POSITIVE_INFINITY)) return exceeded;
+              if (ids.size > (limits.get(driver) ?? Number.POSITIVE_INFINITY)) return limitExceeded;
             }
             return undefined;
           },

@@ -5,7 +5,7 @@ import { unresolvable, unschedulable } from '../framework/status.js';
 import { podPvcChangedHint } from './volume-claims.js';
 
 const name = 'VolumeRestrictions';
-const diskTaken = unschedulable(name, 'node(s) had no available disk');
+const diskConflict = unschedulable(name, 'node(s) had no available disk');
 const pvcConflict = unschedulable(
   name,
   'node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod',
@@ -49,14 +49,14 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
       );
       if (missingPvc !== undefined)
         return { refused: unresolvable(name, `persistentvolumeclaim "${missingPvc.name}" not found`) };
-      const exclusive = new Set(
+      const exclusivePvcs = new Set(
         info.claimKeys.filter((key) => listers.claims.get(key)?.spec?.accessModes?.includes('ReadWriteOncePod')),
       );
-      if (exclusive.size === 0 && disks.length === 0) return undefined;
+      if (exclusivePvcs.size === 0 && disks.length === 0) return undefined;
       let userCount = 0;
-      for (const node of exclusive.size === 0 ? [] : snapshot.nodes)
-        for (const claim of exclusive) userCount += node.podCountByClaim?.get(claim) ?? 0;
-      const exclusiveUsesOf = (other: PodInfo) => other.claimKeys.filter((claim) => exclusive.has(claim)).length;
+      for (const node of exclusivePvcs.size === 0 ? [] : snapshot.nodes)
+        for (const claim of exclusivePvcs) userCount += node.podCountByClaim?.get(claim) ?? 0;
+      const exclusiveUsesOf = (other: PodInfo) => other.claimKeys.filter((claim) => exclusivePvcs.has(claim)).length;
       return {
         filter: {
           filter: (node) => {
@@ -64,7 +64,7 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
               disksOf(other).some((theirs) =>
                 disks.some((mine) => mine.id === theirs.id && !(mine.readOnly && theirs.readOnly)),
               );
-            if (disks.length > 0 && node.pods.some(hasDiskConflict)) return diskTaken;
+            if (disks.length > 0 && node.pods.some(hasDiskConflict)) return diskConflict;
             return userCount > 0 ? pvcConflict : undefined;
           },
           addPod: (added) => {
@@ -79,7 +79,7 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
     hints: [
       {
         on: ['AssignedPod/Delete'],
-        helps: (info, event) => 'pod' in event && sharesVolume(info, event.pod.before),
+        shouldRequeue: (info, event) => 'pod' in event && sharesVolume(info, event.pod.before),
       },
       podPvcChangedHint,
       { on: ['Node/Add'] },

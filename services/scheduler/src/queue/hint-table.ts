@@ -8,7 +8,7 @@ import type { ClusterEvent, EventKind } from './cluster-event.js';
  * to decide whether a cluster event should requeue a pod that a plugin rejected.
  */
 export class HintTable {
-  readonly #hints = new Map<string, Map<EventKind, QueueingHint[]>>();
+  readonly #hintsByPlugin = new Map<string, Map<EventKind, QueueingHint[]>>();
   /** Plugins that declare no hints. Every event requeues the pods that these plugins rejected. */
   readonly #withoutHints = new Set<string>();
 
@@ -22,7 +22,7 @@ export class HintTable {
       const hintsByKind = new Map<EventKind, QueueingHint[]>();
       for (const hint of hints)
         for (const kind of hint.on) hintsByKind.set(kind, [...(hintsByKind.get(kind) ?? []), hint]);
-      this.#hints.set(name, hintsByKind);
+      this.#hintsByPlugin.set(name, hintsByKind);
     }
   }
 
@@ -31,12 +31,12 @@ export class HintTable {
    * evaluated for a pod.
    */
   listens(plugin: string, kind: EventKind): boolean {
-    return this.#withoutHints.has(plugin) || this.#hints.get(plugin)?.has(kind) === true;
+    return this.#withoutHints.has(plugin) || this.#hintsByPlugin.get(plugin)?.has(kind) === true;
   }
 
-  helps(plugin: string, info: PodInfo, event: ClusterEvent): boolean {
+  shouldRequeue(plugin: string, info: PodInfo, event: ClusterEvent): boolean {
     if (this.#withoutHints.has(plugin)) return true;
-    const hints = this.#hints.get(plugin)?.get(event.kind) ?? [];
-    return hints.some((hint) => hint.helps?.(info, event) ?? true);
+    const hints = this.#hintsByPlugin.get(plugin)?.get(event.kind) ?? [];
+    return hints.some((hint) => hint.shouldRequeue?.(info, event) ?? true);
   }
 }

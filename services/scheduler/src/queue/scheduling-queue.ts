@@ -8,7 +8,7 @@ import { KeyedHeap } from './keyed-heap.js';
 
 /** Pods that no event has requeued are tried again after this time, in case an event was missed. */
 const unschedulableMs = 5 * 60_000;
-const flushEveryMs = 30_000;
+const flushIntervalMs = 30_000;
 /**
  * The maximum number of cluster events buffered for in-flight pods. If a pod's events were dropped, the pod
  * is always requeued after a failed attempt.
@@ -28,7 +28,7 @@ export interface QueueOptions {
   readonly backoffInitialMs: number;
   readonly backoffMaxMs: number;
   /** Called when preEnqueue rejects a pod. */
-  readonly gated: (info: PodInfo, status: Status) => void;
+  readonly onGated: (info: PodInfo, status: Status) => void;
 }
 
 interface WaitingPod extends QueuedPod {
@@ -71,11 +71,11 @@ export class SchedulingQueue {
   readonly #activeQueue: KeyedHeap<WaitingPod>;
   readonly #backoffQueue = new KeyedHeap<WaitingPod>((a, b) => this.#backoffEndMs(a) - this.#backoffEndMs(b));
   /** The pods of `#backoffQueue` that may be tried early. */
-  readonly #early: KeyedHeap<WaitingPod>;
+  readonly #earlyRetryQueue: KeyedHeap<WaitingPod>;
   readonly #unschedulable = new Map<string, WaitingPod>();
   readonly #podKeysByPlugin = new Map<string, Set<string>>();
   readonly #inFlight = new Map<string, InFlight>();
-  #events: ClusterEvent[] = [];
+  #bufferedEvents: ClusterEvent[] = [];
   #firstEventIndex = 0;
   #wake: (() => void) | undefined;
   #flushTimer: Timer | undefined;
@@ -86,22 +86,22 @@ export class SchedulingQueue {
     this.#options = options;
     this.#activeQueue = new KeyedHeap<WaitingPod>(options.compare);
     const readySecond = (waitingPod: WaitingPod) => Math.floor(this.#backoffEndMs(waitingPod) / 1_000);
-    this.#early = new KeyedHeap<WaitingPod>(
+    this.#earlyRetryQueue = new KeyedHeap<WaitingPod>(
       (a, b) => readySecond(a) - readySecond(b) || options.compare(a, b),
     );
   }
 
   start(): void {
-    this.#flushTimer = this.#options.world.timers.setInterval(() => this.#flushUnschedulable(), flushEveryMs);
+    this.#flushTimer = this.#options.world.timers.setInterval(() => this.#flushUnschedulable(), flushIntervalMs);
   }
 
   get sizes(): QueueSizes {
-    const gated = [...this.#unschedulable.values()].filter(({ isGated }) => isGated).length;
+    const gatedCount = [...this.#unschedulable.values()].filter(({ isGated }) => isGated).length;
     return {
       active: this.#activeQueue.size,
       backoff: this.#backoffQueue.size,
-      unschedulable: this.#unschedulable.size - gated,
-      gated,
+      unschedulable: this.#unschedulable.size - gatedCount,
+      gated: gatedCount,
     };
   }
 
@@ -134,7 +134,7 @@ export class SchedulingQueue {
     if (waitingPod === undefined) return;
     const updatedPod = { ...waitingPod, info };
     this.#unschedulable.set(key, updatedPod);
-    if (events.some((event) => this.#helps(updatedPod, event))) this.#requeue(updatedPod);
+    if (events.some((event) => this.#shouldRequeue(updatedPod, event))) this.#requeue(updatedPod);
   }
 
   remove(key: string): void {
@@ -145,7 +145,7 @@ export class SchedulingQueue {
   }
 
   /** Requeues the pods that a cluster event may have made schedulable. */
-  event(event: ClusterEvent): void {
+  handleEvent(event: ClusterEvent): void {
     if (this.#inFlight.size > 0) this.#recordEvent(event);
     const keysToRequeue = new Set<string>();
     for (const [plugin, rejectedKeys] of this.#podKeysByPlugin) {
@@ -154,7 +154,7 @@ export class SchedulingQueue {
         if (waitingPod === undefined || keysToRequeue.has(key)) continue;
         const hints = this.#options.profileOf(waitingPod.info)?.hints;
         if (hints?.listens(plugin, event.kind) !== true) continue;
-        if (hints.helps(plugin, waitingPod.info, event)) keysToRequeue.add(key);
+        if (hints.shouldRequeue(plugin, waitingPod.info, event)) keysToRequeue.add(key);
       }
     }
     for (const key of keysToRequeue) {
@@ -181,14 +181,14 @@ export class SchedulingQueue {
   /** Returns the next pod, or undefined if there is none at the moment. */
   tryTake(): QueuedPod | undefined {
     while (this.#activeQueue.size === 0) {
-      const early = this.#early.take();
-      if (early === undefined) break;
-      this.activate(early.info.key);
+      const earlyPod = this.#earlyRetryQueue.take();
+      if (earlyPod === undefined) break;
+      this.activate(earlyPod.info.key);
     }
     const nextPod = this.#closed ? undefined : this.#activeQueue.take();
     if (nextPod === undefined) return undefined;
     const queued = { info: nextPod.info, addedAtMs: nextPod.addedAtMs, attempts: nextPod.attempts + 1 };
-    this.#inFlight.set(nextPod.info.key, { queued, firstEventIndex: this.#firstEventIndex + this.#events.length });
+    this.#inFlight.set(nextPod.info.key, { queued, firstEventIndex: this.#firstEventIndex + this.#bufferedEvents.length });
     return queued;
   }
 
@@ -207,7 +207,7 @@ export class SchedulingQueue {
   /** Ends the attempt for a pod that is bound or deleted. A newer pod with the same name stays in flight. */
   done({ key, uid }: PodInfo): void {
     if (this.#inFlight.get(key)?.queued.info.uid === uid) this.#inFlight.delete(key);
-    if (this.#inFlight.size === 0) this.#dropEvents(this.#events.length);
+    if (this.#inFlight.size === 0) this.#dropEvents(this.#bufferedEvents.length);
   }
 
   /**
@@ -221,10 +221,10 @@ export class SchedulingQueue {
     if (inFlight === undefined || inFlight.queued.info.uid !== info.uid) return;
     const waitingPod: WaitingPod = { ...queued, info, triedMs: this.#nowMs, plugins };
     const missed = inFlight.firstEventIndex < this.#firstEventIndex;
-    const eventsDuringAttempt = this.#events.slice(Math.max(0, inFlight.firstEventIndex - this.#firstEventIndex));
+    const eventsDuringAttempt = this.#bufferedEvents.slice(Math.max(0, inFlight.firstEventIndex - this.#firstEventIndex));
     this.done(info);
     this.#addUnschedulable(waitingPod);
-    if (plugins.size === 0 || missed || eventsDuringAttempt.some((event) => this.#helps(waitingPod, event)))
+    if (plugins.size === 0 || missed || eventsDuringAttempt.some((event) => this.#shouldRequeue(waitingPod, event)))
       this.#requeue(waitingPod);
   }
 
@@ -245,11 +245,11 @@ export class SchedulingQueue {
     return triedMs + Math.min(backoffMaxMs, backoffInitialMs * 2 ** (attempts - 1));
   }
 
-  #helps({ info, plugins }: WaitingPod, event: ClusterEvent): boolean {
+  #shouldRequeue({ info, plugins }: WaitingPod, event: ClusterEvent): boolean {
     const hints = this.#options.profileOf(info)?.hints;
     if (hints === undefined) return false;
     for (const plugin of plugins) {
-      if (hints.listens(plugin, event.kind) && hints.helps(plugin, info, event)) return true;
+      if (hints.listens(plugin, event.kind) && hints.shouldRequeue(plugin, info, event)) return true;
     }
     return false;
   }
@@ -265,13 +265,13 @@ export class SchedulingQueue {
     this.#backoffQueue.put(waitingPod.info.key, waitingPod);
     if (this.#backoffQueue.peek() === waitingPod) this.#setBackoffTimer();
     if (waitingPod.plugins.size === 0) return;
-    this.#early.put(waitingPod.info.key, waitingPod);
+    this.#earlyRetryQueue.put(waitingPod.info.key, waitingPod);
     this.#wake?.();
   }
 
   #endBackoff(key: string): void {
     this.#backoffQueue.remove(key);
-    this.#early.remove(key);
+    this.#earlyRetryQueue.remove(key);
   }
 
   #enqueue(waitingPod: WaitingPod): void {
@@ -280,7 +280,7 @@ export class SchedulingQueue {
       const status = plugin.preEnqueue?.(info);
       if (status === undefined) continue;
       this.#addUnschedulable({ ...waitingPod, plugins: new Set([plugin.name]), isGated: true });
-      this.#options.gated(info, status);
+      this.#options.onGated(info, status);
       return;
     }
     this.#activeQueue.put(info.key, waitingPod);
@@ -331,18 +331,18 @@ export class SchedulingQueue {
   }
 
   #recordEvent(event: ClusterEvent): void {
-    this.#events.push(event);
+    this.#bufferedEvents.push(event);
     // Trim the buffer only once every 1,000 events.
-    if (this.#events.length % 1_000 !== 0) return;
-    let oldest = this.#firstEventIndex + this.#events.length;
+    if (this.#bufferedEvents.length % 1_000 !== 0) return;
+    let oldest = this.#firstEventIndex + this.#bufferedEvents.length;
     for (const { firstEventIndex } of this.#inFlight.values()) if (firstEventIndex >= 0) oldest = Math.min(oldest, firstEventIndex);
-    const excess = this.#events.length - eventsMax;
+    const excess = this.#bufferedEvents.length - eventsMax;
     this.#dropEvents(Math.max(oldest - this.#firstEventIndex, excess));
   }
 
   #dropEvents(count: number): void {
     if (count <= 0) return;
-    this.#events = this.#events.slice(count);
+    this.#bufferedEvents = this.#bufferedEvents.slice(count);
     this.#firstEventIndex += count;
   }
 }

@@ -77,10 +77,10 @@ export function describeDecision(metadata: DecisionMetadata, decision: Decision)
         node: decision.node.name,
         nominatedNode: undefined,
         message: '',
-        looked: decision.feasible.length + decision.refused.length,
-        feasible: decision.feasible.length,
+        looked: decision.feasibleNodes.length + decision.refused.length,
+        feasible: decision.feasibleNodes.length,
         refused: groupRejections(decision.refused),
-        scores: bestScores(decision.feasible, decision.scored),
+        scores: bestScores(decision.feasibleNodes, decision.scored),
       };
     case 'unfit': {
       const { rejectedNodes: nodeRefusals, preFilterRejection } = decision.diagnosis;
@@ -116,7 +116,7 @@ export function describeDecision(metadata: DecisionMetadata, decision: Decision)
 }
 
 /** Describes a pod that was not tried, because preEnqueue rejected it. */
-export function describeGate(metadata: DecisionMetadata, status: Status): DecisionRecord {
+export function describeGatedPod(metadata: DecisionMetadata, status: Status): DecisionRecord {
   return {
     ...metadata,
     outcome: 'unschedulable',

@@ -33,12 +33,12 @@ export function journalDecision(journal: Journal, uid: string, record: DecisionR
     refused: record.refused.slice(0, retainedReasonsMax).map(truncateRejection),
     scores: [...chosenNodeScores, ...otherNodeScores].slice(0, retainedNodesMax),
   };
-  defer(journal, { uid, decision });
+  writeDeferred(journal, { uid, decision });
 }
 
 /** A separate function, so that its closure does not retain the complete record. */
-function defer(journal: Journal, line: object): void {
-  journal.defer('decisions', () => JSON.stringify(line), retainedBytesMax);
+function writeDeferred(journal: Journal, line: object): void {
+  journal.addLazy('decisions', () => JSON.stringify(line), retainedBytesMax);
 }
 
 function truncateRejection({ nodes, more, ...rest }: RejectionGroup): RejectionGroup {

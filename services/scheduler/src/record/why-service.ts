@@ -55,14 +55,14 @@ export function whyService(source: WhySource): WireService {
         if (typeof pod !== 'string')
           throw new WireError('invalidArgument', 'expected { pod: NAMESPACE/NAME }');
         const { spec, metadata } = source.findPod(pod) ?? {};
-        const decisions: DecisionsResponse = {
+        const response: DecisionsResponse = {
           decisions: source.decisions(pod),
           pod:
             spec === undefined
               ? null
               : { node: spec.nodeName ?? '', scheduler: spec.schedulerName ?? '', uid: metadata?.uid },
         };
-        return toResponse(decisions);
+        return toResponse(response);
       },
       'debug.whatIf': ({ head }) => {
         requireLeader(head);

@@ -33,7 +33,7 @@ export interface SimulatedImage extends Image {
   readonly memoryBytes: number;
 }
 
-interface Entry extends Partial<Pick<SimulatedImage, 'entrypoint' | 'cmd' | 'optionsTo' | 'files' | 'user'>> {
+interface ImageDefinition extends Partial<Pick<SimulatedImage, 'entrypoint' | 'cmd' | 'optionsTo' | 'files' | 'user'>> {
   /** The programs that the image has besides `commonPrograms`. */
   readonly programs?: Readonly<Record<string, Program>>;
   readonly memoryMi?: number;
@@ -43,26 +43,26 @@ interface Entry extends Partial<Pick<SimulatedImage, 'entrypoint' | 'cmd' | 'opt
   readonly version?: readonly [variable: string, latest: string];
 }
 
-const nodeScriptImage = (scripts: Readonly<Record<string, Program>>): Entry => ({
+const nodeScriptImage = (scripts: Readonly<Record<string, Program>>): ImageDefinition => ({
   entrypoint: ['node', 'server.mjs'],
   programs: { node: nodeWith(scripts) },
   memoryMi: 12,
 });
-const shellImage: Entry = { cmd: ['sh'], optionsTo: ['sh'] };
-const nodeImage: Entry = { entrypoint: ['node'], programs: { node: nodeWith({}) } };
-const pause: Entry = { entrypoint: ['pause'], programs: { pause: (task) => waitForSigterm(task) } };
-const serverImage = (name: string, program: Program): Entry => ({
+const shellImage: ImageDefinition = { cmd: ['sh'], optionsTo: ['sh'] };
+const nodeImage: ImageDefinition = { entrypoint: ['node'], programs: { node: nodeWith({}) } };
+const pause: ImageDefinition = { entrypoint: ['pause'], programs: { pause: (task) => waitForSigterm(task) } };
+const serverImage = (name: string, program: Program): ImageDefinition => ({
   cmd: [name],
   optionsTo: [name],
   programs: { [name]: program },
   memoryMi: 4,
 });
-const nginxOn = (port: number): Entry => ({
+const nginxOn = (port: number): ImageDefinition => ({
   ...serverImage('nginx', nginx),
   files: nginxFiles(port),
   version: ['NGINX_VERSION', '1.29'],
 });
-const bootcampImage: Entry = {
+const bootcampImage: ImageDefinition = {
   cmd: ['node', 'server.js'],
   programs: { node: nodeWith({ 'server.js': bootcampServer }) },
   files: {
@@ -77,7 +77,7 @@ const bootcampImage: Entry = {
  * The entrypoint runs its arguments as a command, or passes them to curl if the first argument is not a
  * program.
  */
-const curlImage: Entry = {
+const curlImage: ImageDefinition = {
   entrypoint: ['entrypoint.sh'],
   programs: {
     'entrypoint.sh': (task, args) =>
@@ -86,8 +86,8 @@ const curlImage: Entry = {
 };
 const logAgent = serverImage('fluentd', acceptOnlyServer(24_224));
 
-const entries: ReadonlyMap<string, Entry> = new Map(
-  Object.entries<Entry>({
+const imageDefinitions: ReadonlyMap<string, ImageDefinition> = new Map(
+  Object.entries<ImageDefinition>({
     'kubelab/app': nodeScriptImage({ 'server.mjs': appServer }),
     'kubelab/echo': nodeScriptImage({ 'server.mjs': echoServer, 'get.mjs': echoGet }),
     'kubelab/web': nodeScriptImage({ 'server.mjs': webServer }),
@@ -164,7 +164,7 @@ const entries: ReadonlyMap<string, Entry> = new Map(
 );
 
 export function imageNames(): string[] {
-  return [...entries.keys()];
+  return [...imageDefinitions.keys()];
 }
 
 /**
@@ -183,10 +183,10 @@ export function findImage(reference: string): SimulatedImage | undefined {
   const name = imageName(reference)
     .replace(/^(k8s\.gcr\.io|gcr\.io\/google[_-]containers)\//, 'registry.k8s.io/')
     .replace('us-docker.pkg.dev/google-samples/containers/gke/', 'gcr.io/google-samples/');
-  const entry = entries.get(name);
+  const definition = imageDefinitions.get(name);
   const tag = /:([^:/]+)$/.exec(reference.split('@')[0] ?? '')?.[1] ?? 'latest';
-  if (entry === undefined || (name === 'nginx' && /^1\.9\d/.test(tag))) return undefined;
-  const { programs, memoryMi = 1, version, tags, ...image } = entry;
+  if (definition === undefined || (name === 'nginx' && /^1\.9\d/.test(tag))) return undefined;
+  const { programs, memoryMi = 1, version, tags, ...image } = definition;
   if (!isPreloaded(reference) && !(tags?.test(tag) ?? tag.split('-').every((part) => tagPart.test(part))))
     return undefined;
   return {

@@ -115,7 +115,7 @@ async function handleAppRequest(task: Task, request: HttpRequest): Promise<HttpR
     response instanceof ConnectError
       ? nodeErrorText(response, 'no answer within 1 s')
       : `status ${response.status}`;
-  const error = textResponse(503, `GET ${url} failed: ${failure}`);
-  task.stdout(error.body);
-  return error;
+  const errorResponse = textResponse(503, `GET ${url} failed: ${failure}`);
+  task.stdout(errorResponse.body);
+  return errorResponse;
 }

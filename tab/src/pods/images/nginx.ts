@@ -26,8 +26,8 @@ export const nginx: Program = (task, args) => {
   const path = options.text('c') ?? mainConfigPath;
   const configPaths: string[] = [];
   readConfig(task, path, configPaths);
-  const dump = configPaths.map((file) => `# configuration file ${file}:\n${readFile(task, file)}`);
-  if (options.has('T')) printLines(task, dump);
+  const configDump = configPaths.map((file) => `# configuration file ${file}:\n${readFile(task, file)}`);
+  if (options.has('T')) printLines(task, configDump);
   if (options.has('t') || options.has('T'))
     return printToStderr(`nginx: configuration file ${path} test is successful`);
   if (options.has('s')) {
@@ -37,7 +37,7 @@ export const nginx: Program = (task, args) => {
     return printToStderr('signal process started');
   }
   for (const directive of new Set(
-    dump.join().match(/(?<=^[ \t]*)(rewrite|if|deny|auth_basic|fastcgi_pass|stream)\b/gm),
+    configDump.join().match(/(?<=^[ \t]*)(rewrite|if|deny|auth_basic|fastcgi_pass|stream)\b/gm),
   ))
     printToStderr(`the simulated nginx ignores "${directive}"`);
   const listenerClosers: (() => void)[] = [];
@@ -100,14 +100,14 @@ async function respond(
     server_addr: task.system.client.ip,
   };
   const variables = new Map(Object.entries(builtinVariables));
-  const expand = (text: string) =>
+  const expandVariables = (text: string) =>
     text
       .replace(/\\([nrt\\])/g, (_all, code: string) => controlCharacters.get(code) ?? code)
       .replace(/\$\{?(\w+)\}?/g, (reference, key: string) => variables.get(key) ?? reference);
   // The innermost directive comes first.
   const scope = [...(location?.block ?? []), ...block, ...http].map((entry) => ({
     ...entry,
-    args: entry.args.map(expand),
+    args: entry.args.map(expandVariables),
   }));
   const page = await buildResponse(task, scope, request, uri.slice(location?.args.at(-1)?.length));
   const extraHeaders = Object.fromEntries(directivesNamed(scope, 'add_header').map(({ args }) => args));

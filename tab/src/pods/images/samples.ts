@@ -14,41 +14,41 @@ const digitsMax = 10_000;
 
 type RenderPage = (task: Task, request: HttpRequest) => string;
 
-const hostOf = ({ env }: Task) => env.get('HOSTNAME') ?? '';
+const hostnameOf = ({ env }: Task) => env.get('HOSTNAME') ?? '';
 
-const httpProgram =
+const createHttpServer =
   (port: number, page: RenderPage): Program =>
   (task) => {
     listen(task, port, {
       http: (request) => logged(task, request, { status: 200, body: page(task, request) }),
     });
-    task.stdout(`${hostOf(task)} listens on port ${port}\n`);
+    task.stdout(`${hostnameOf(task)} listens on port ${port}\n`);
     return waitForSigterm(task);
   };
 
-export const bootcampServer = httpProgram(
+export const bootcampServer = createHttpServer(
   8080,
-  (task) => `Hello Kubernetes bootcamp! | Running on: ${hostOf(task)} | v=${task.env.get('APP_VERSION')}\n`,
+  (task) => `Hello Kubernetes bootcamp! | Running on: ${hostnameOf(task)} | v=${task.env.get('APP_VERSION')}\n`,
 );
 
 export const helloApp: Program = (task, args) => {
-  const page = () => `Hello, world!\nVersion: ${task.env.get('APP_VERSION')}.0\nHostname: ${hostOf(task)}\n`;
-  return httpProgram(Number(task.env.get('PORT') ?? 8080), page)(task, args);
+  const page = () => `Hello, world!\nVersion: ${task.env.get('APP_VERSION')}.0\nHostname: ${hostnameOf(task)}\n`;
+  return createHttpServer(Number(task.env.get('PORT') ?? 8080), page)(task, args);
 };
 
-export const nodeHello = httpProgram(8080, () => 'Hello Kubernetes!');
+export const nodeHello = createHttpServer(8080, () => 'Hello Kubernetes!');
 
 export const createEchoServer = (port: number): Program =>
-  httpProgram(port, (task, { client, method, path, headers, body = '' }) =>
+  createHttpServer(port, (task, { client, method, path, headers, body = '' }) =>
     [
-      `Hostname: ${hostOf(task)}\nIP: ${task.system.client.ip}\nclient_address=${client}\n\n${method} ${path} HTTP/1.1`,
+      `Hostname: ${hostnameOf(task)}\nIP: ${task.system.client.ip}\nclient_address=${client}\n\n${method} ${path} HTTP/1.1`,
       ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`),
       body,
     ].join('\n'),
   );
 
 /** Imitates registry.k8s.io/hpa-example, which uses CPU time for each request. */
-export const busyServer = httpProgram(80, (task) => {
+export const busyServer = createHttpServer(80, (task) => {
   requireContainer(task).work(calculationCpuMs);
   return 'OK!';
 });
@@ -64,19 +64,19 @@ export const failingServer: Program = (task) => {
   return waitForSigterm(task);
 };
 
-export const hostnameServer = httpProgram(9376, hostOf);
+export const hostnameServer = createHttpServer(9376, hostnameOf);
 
 const netexecPage: RenderPage = (task, request) =>
   new Map([
-    ['/hostname', hostOf(task)],
+    ['/hostname', hostnameOf(task)],
     ['/clientip', request.client],
     ['/echo', new URLSearchParams(request.path.split('?')[1]).get('msg')],
   ]).get(withoutQuery(request)) ?? `NOW: ${new Date(task.system.world.clock.nowMs()).toISOString()}`;
 
 export const agnhost: Program = (task, [mode = 'pause', ...args]) => {
   const options = new Options(args, 'port|http-port=');
-  if (mode === 'netexec') return httpProgram(options.number('port', 8080), netexecPage)(task, []);
-  if (mode === 'serve-hostname') return httpProgram(options.number('port', 9376), hostOf)(task, []);
+  if (mode === 'netexec') return createHttpServer(options.number('port', 8080), netexecPage)(task, []);
+  if (mode === 'serve-hostname') return createHttpServer(options.number('port', 9376), hostnameOf)(task, []);
   if (mode === 'liveness') return failingServer(task, []);
   if (mode === 'pause') return waitForSigterm(task);
   throw new ProgramError('the simulated program supports only netexec, serve-hostname, liveness and pause');
@@ -91,16 +91,16 @@ export const perl: Program = (task, args) => {
   if (!(digits > 1 && digits <= digitsMax))
     throw new ProgramError(`only 'print bpi(DIGITS)' is simulated, up to ${digitsMax} digits`);
   // Ten extra digits absorb the rounding errors of integer division.
-  const guard = 10n ** 10n;
+  const guardFactor = 10n ** 10n;
   const arccot = (x: bigint) => {
     let sum = 0n;
-    for (let [power, n] = [(10n ** BigInt(digits - 1) * guard) / x, 1n]; power !== 0n; n += 2n) {
+    for (let [power, n] = [(10n ** BigInt(digits - 1) * guardFactor) / x, 1n]; power !== 0n; n += 2n) {
       sum += power / n;
       power /= -x * x;
     }
     return sum;
   };
   return printLines(task, [
-    String((16n * arccot(5n) - 4n * arccot(239n) + guard / 2n) / guard).replace('3', '3.'),
+    String((16n * arccot(5n) - 4n * arccot(239n) + guardFactor / 2n) / guardFactor).replace('3', '3.'),
   ]);
 };

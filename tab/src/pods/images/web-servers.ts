@@ -7,7 +7,7 @@ import { statusText } from '../programs/http-clients.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
-import { forever } from '../system/task.js';
+import { waitForever } from '../system/task.js';
 import { listen, requestedFile, waitForSigterm, withoutQuery } from './serve.js';
 
 export const apacheRoot = '/usr/local/apache2/htdocs';
@@ -51,7 +51,7 @@ export const python: Program = (task, args) => {
   if (flag !== '-m' || module !== 'http.server')
     throw new ProgramError("only 'python -m http.server [PORT]' is simulated");
   serveFolder(task, { name: 'SimpleHTTP', port: Number(port), root: '.' });
-  return forever();
+  return waitForever();
 };
 
 export const apache: Program = (task) => {
@@ -67,7 +67,7 @@ export const busyboxHttpd: Program = (task, args) => {
     { ...task, signal },
     { name: 'httpd', port: options.number('p', 80), root: options.text('h') ?? '.' },
   );
-  return options.has('f') ? forever() : 0;
+  return options.has('f') ? waitForever() : 0;
 };
 
 export const httpEcho: Program = (task, args) => {

@@ -5,7 +5,7 @@ import { type Answer, decode, encode, RECURSION_DESIRED, type RecordType } from 
 import {
   returnConnectError,
   ConnectError,
-  dropped,
+  neverRespond,
   type HttpRequest,
   type HttpResponse,
   type Server,
@@ -101,7 +101,7 @@ export class NetworkClient {
       const target = { host, port: dnsPort, protocol: 'UDP' } as const;
       const pending = network
         .connect(world, this.#options, target)
-        .then(async (server) => (await server.dns?.(query)) ?? dropped());
+        .then(async (server) => (await server.dns?.(query)) ?? neverRespond());
       const reply = await this.#withTimeout({ timeoutMs }, target, pending).catch(returnConnectError);
       if (!(reply instanceof ConnectError)) return reply;
     }
@@ -136,14 +136,14 @@ export class NetworkClient {
     return new Promise((resolve, reject) => {
       const cleanUp = () => {
         timer.cancel();
-        signal?.removeEventListener('abort', giveUp);
+        signal?.removeEventListener('abort', abort);
       };
-      const giveUp = () => {
+      const abort = () => {
         cleanUp();
         reject(signal?.reason ?? new ConnectError('timeout', target));
       };
-      const timer = this.#options.world.timers.setTimeout(giveUp, signal?.aborted ? 0 : timeoutMs);
-      signal?.addEventListener('abort', giveUp);
+      const timer = this.#options.world.timers.setTimeout(abort, signal?.aborted ? 0 : timeoutMs);
+      signal?.addEventListener('abort', abort);
       work.finally(cleanUp).then(resolve, reject);
     });
   }

@@ -73,6 +73,6 @@ export function returnConnectError(error: unknown): ConnectError {
 }
 
 /** Simulates dropped traffic with a promise that never settles. Only the client's timeout ends the wait. */
-export const dropped = (): Promise<never> => new Promise(() => {});
+export const neverRespond = (): Promise<never> => new Promise(() => {});
 
 export const keyOf = ({ host, port, protocol = 'TCP' }: Target): string => `${host}:${port}/${protocol}`;

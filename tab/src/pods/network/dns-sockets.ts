@@ -7,13 +7,13 @@ const nxdomain = 3;
 const responseFlags = 0x8180;
 
 /** Connects the cluster DNS server to the simulated network. Every upstream query returns NXDOMAIN. */
-export function dnsSockets(network: PodNetwork): NonNullable<DnsConfig['sockets']> {
+export function createDnsSockets(network: PodNetwork): NonNullable<DnsConfig['sockets']> {
   return {
-    listen: async (world, address, handle) => {
+    listen: async (world, address, handleQuery) => {
       const dns = async (query: Buffer, source?: string) => {
         // Blocks while the server is paused, because its timers do not fire then.
         await world.timers.sleep(0);
-        return handle(query, 'tcp', source);
+        return handleQuery(query, 'tcp', source);
       };
       const closers = (['UDP', 'TCP'] as const).map((protocol) =>
         network.listen(world, { ...address, protocol }, { dns }),

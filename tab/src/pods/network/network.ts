@@ -1,5 +1,5 @@
 import type { World } from '@kubelab/world';
-import { ConnectError, dropped, keyOf, type Server, type Source, type Target } from './contract.js';
+import { ConnectError, neverRespond, keyOf, type Server, type Source, type Target } from './contract.js';
 import type { SimulatedDataPlane } from './service-plane.js';
 
 const connectLatencyMs = 1;
@@ -19,7 +19,7 @@ export class PodNetwork {
   /** The latest kube-proxy of each node, by the node's address. */
   readonly #dataPlanes = new Map<string, SimulatedDataPlane>();
 
-  readonly #filters: ((source: string, target: Target) => boolean)[] = [];
+  readonly #dropFilters: ((source: string, target: Target) => boolean)[] = [];
 
   constructor(isUp: (host: string) => boolean) {
     this.#isUp = isUp;
@@ -33,9 +33,9 @@ export class PodNetwork {
     this.#nodeIps.delete(ip);
   }
 
-  /** Registers a machine's network faults: a connection is dropped if `drops` returns true. */
-  addFilter(drops: (source: string, target: Target) => boolean): void {
-    this.#filters.push(drops);
+  /** Registers a machine's network faults: a connection is dropped if `shouldDrop` returns true. */
+  addFilter(shouldDrop: (source: string, target: Target) => boolean): void {
+    this.#dropFilters.push(shouldDrop);
   }
 
   setPlane(nodeIp: string, plane: SimulatedDataPlane): void {
@@ -59,14 +59,14 @@ export class PodNetwork {
     const target = requested.host.startsWith('127.')
       ? { ...requested, host: this.#localhostOf(source) }
       : requested;
-    if (this.#filters.some((drops) => drops(source.ip, target))) return dropped();
+    if (this.#dropFilters.some((shouldDrop) => shouldDrop(source.ip, target))) return neverRespond();
     const nodeIp = this.#nodeIps.get(target.host);
     const proxy = this.#availableDataPlanes(nodeIp ?? source.nodeIp).find((plane) => plane.serves(target));
     if (proxy !== undefined) return proxy.forward(source.ip, target, this.serverAt);
     const policyPlane = this.#dataPlanes.get(nodeIp ?? source.nodeIp ?? '');
     // Policies and link faults do not apply to connections from the pod itself or from its node.
     if (policyPlane !== undefined && source.ip !== target.host && source.ip !== nodeIp) {
-      if (!policyPlane.permits(source.ip, target)) return dropped();
+      if (!policyPlane.permits(source.ip, target)) return neverRespond();
       if (this.#isUp(policyPlane.host)) await policyPlane.applyLinkFaults(source.ip, target);
     }
     const server = this.serverAt(target);
@@ -90,7 +90,7 @@ export class PodNetwork {
 
   /** The user's machine avoids an isolated node, as a load balancer would. */
   #isCutOff(nodeIp: string): boolean {
-    return this.#filters.some((drops) => drops('', { host: nodeIp, port: 0 }));
+    return this.#dropFilters.some((shouldDrop) => shouldDrop('', { host: nodeIp, port: 0 }));
   }
 
   #availableDataPlanes(nodeIp: string | undefined): SimulatedDataPlane[] {

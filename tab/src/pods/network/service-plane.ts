@@ -7,7 +7,7 @@ import {
   type ServicePlane,
 } from '@kubelab/kube-proxy';
 import { ConnectionCounter } from '@kubelab/telemetry/connections';
-import { ConnectError, dropped, keyOf, type Server, type Target } from './contract.js';
+import { ConnectError, neverRespond, keyOf, type Server, type Target } from './contract.js';
 import { tracedServer } from './traced-server.js';
 
 /** The host of the listeners for NodePorts. */
@@ -111,7 +111,7 @@ export class SimulatedDataPlane implements ServicePlane {
         trace?.tried(backend, 'denied');
         trace?.giveUp();
         counter?.add(rule.service, 'denied', openedMs);
-        if (target.protocol === 'UDP') return dropped();
+        if (target.protocol === 'UDP') return neverRespond();
         throw new ConnectError('reset', target);
       }
       await awaitLinkDelay(openLink(getConnection), target, () => {
@@ -125,7 +125,7 @@ export class SimulatedDataPlane implements ServicePlane {
         balancer.markConnected(rule, client, backend, nowMs);
         spans.traceConnection(rule.service)?.(backend.name);
         if (trace === undefined) return server;
-        trace.dialed(`${this.#nodeIp}:${port}`);
+        trace.recordDial(`${this.#nodeIp}:${port}`);
         return tracedServer(server, trace, world.timers);
       }
       balancer.markFailed(backend, nowMs);
@@ -169,17 +169,17 @@ async function awaitLinkDelay(
   if (target.protocol !== 'UDP' && (link.resets('toBackend') || link.resets('toClient')))
     throw new ConnectError('reset', target);
   const startedMs = link.monotonicMs();
-  const holds = (['toBackend', 'toClient'] as const).map((way) => ({
+  const queueDelays = (['toBackend', 'toClient'] as const).map((way) => ({
     way,
-    holdMs: link.hold(way, messageBytes),
+    holdMs: link.scheduleChunk(way, messageBytes),
   }));
   for (;;) {
-    const dueMs = holds.reduce((sum, { way, holdMs }) => sum + holdMs() + link.delayMs(way), startedMs);
-    const remainingMs = dueMs - link.monotonicMs();
+    const dueAtMs = queueDelays.reduce((sum, { way, holdMs }) => sum + holdMs() + link.delayMs(way), startedMs);
+    const remainingMs = dueAtMs - link.monotonicMs();
     if (remainingMs <= 0) return;
     if (!Number.isFinite(remainingMs)) {
       onPartition?.();
-      return dropped();
+      return neverRespond();
     }
     await new Promise<void>((resolve) => link.wait(remainingMs, resolve));
   }

@@ -11,7 +11,7 @@ export function tracedServer(server: Server, trace: HopTrace, timers: Timers): S
   // Simulated clients do not close connections. A client that sends a request does so immediately, so the
   // trace ends if no request arrives in this tick.
   const idleTimer = timers.setTimeout(() => trace.end('ok'), 0);
-  const exchange = async <T>(
+  const traceExchange = async <T>(
     sentBytes: number,
     handle: () => T | Promise<T>,
     sizeOf: (response: T) => number,
@@ -31,14 +31,14 @@ export function tracedServer(server: Server, trace: HopTrace, timers: Timers): S
   const traced = { ...server };
   if (http !== undefined)
     traced.http = (request) =>
-      exchange(
-        httpBytes(`${request.method} ${request.path}`, request.headers),
+      traceExchange(
+        httpHeadBytes(`${request.method} ${request.path}`, request.headers),
         () => http(request),
-        ({ status, headers, body }) => httpBytes(String(status), headers) + Buffer.byteLength(body),
+        ({ status, headers, body }) => httpHeadBytes(String(status), headers) + Buffer.byteLength(body),
       );
   if (dns !== undefined)
     traced.dns = (query) =>
-      exchange(
+      traceExchange(
         query.length,
         () => dns(query, trace.upstream),
         (response) => response?.length ?? 0,
@@ -53,7 +53,7 @@ export function tracedServer(server: Server, trace: HopTrace, timers: Timers): S
   return traced;
 }
 
-function httpBytes(firstLine: string, headers: Readonly<Record<string, string>> = {}): number {
+function httpHeadBytes(firstLine: string, headers: Readonly<Record<string, string>> = {}): number {
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}`);
   return [`${firstLine} HTTP/1.1`, ...lines, '', ''].join('\r\n').length;
 }

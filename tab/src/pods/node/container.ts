@@ -53,7 +53,7 @@ export class Container implements ContainerControl {
   #lastSample: { readonly atMs: number; readonly cpuNanoSeconds: number } | undefined;
   #openRequests = 0;
   #onTerminate: (() => void) | undefined;
-  readonly ended = waitForAbort(this.#lifetime.signal);
+  readonly exited = waitForAbort(this.#lifetime.signal);
 
   constructor(dependencies: ContainerDependencies) {
     const { node, sandbox, config } = dependencies;
@@ -116,7 +116,7 @@ export class Container implements ContainerControl {
     if (!this.isRunning) return;
     const timer = this.#dependencies.node.world.timers.setTimeout(() => this.exit(killedCode), graceMs);
     this.freezer.whenRunning(() => this.terminate());
-    await this.ended;
+    await this.exited;
     timer.cancel();
   }
 
@@ -257,7 +257,7 @@ export class Container implements ContainerControl {
         output[stream].write(`${text}\n`);
       output.stdout.write(this.log.unfinished);
       this.#attachedOutputs.add(output);
-      await Promise.race([this.ended, waitForAbort(killer.signal)]);
+      await Promise.race([this.exited, waitForAbort(killer.signal)]);
       this.#attachedOutputs.delete(output);
       return this.status.exitCode;
     });

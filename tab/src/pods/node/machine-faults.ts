@@ -5,7 +5,7 @@ import { type Container, killedCode } from './container.js';
 import type { Machine } from './machine.js';
 
 interface ActiveFault extends NodeFault {
-  readonly frozen: readonly Container[];
+  readonly frozenContainers: readonly Container[];
   /** The number of connections that the fault has dropped. */
   hits: number;
 }
@@ -19,7 +19,7 @@ export class MachineFaults implements FaultableNode {
 
   constructor(machine: Machine) {
     this.#machine = machine;
-    machine.network.addFilter((source, target) => this.#drops(source, target));
+    machine.network.addFilter((source, target) => this.#shouldDrop(source, target));
   }
 
   powerOn(): void {
@@ -31,23 +31,23 @@ export class MachineFaults implements FaultableNode {
       id,
       fault,
       hits: 0,
-      frozen: fault.action === 'freeze' ? this.#runningContainers(fault.pods) : [],
+      frozenContainers: fault.action === 'freeze' ? this.#runningContainers(fault.pods) : [],
     });
     this.#faults = faults.map(
       (requestedFault) => this.#faults.find(({ id }) => id === requestedFault.id) ?? activate(requestedFault),
     );
     for (const container of this.#machine.containersOf()) {
       container.freezer.setFrozen(
-        container.isRunning && this.#faults.some(({ frozen }) => frozen.includes(container)),
+        container.isRunning && this.#faults.some(({ frozenContainers }) => frozenContainers.includes(container)),
       );
     }
   }
 
   list(): FaultActivity[] {
-    return this.#faults.map(({ id, hits, frozen }) => ({
+    return this.#faults.map(({ id, hits, frozenContainers }) => ({
       id,
       hits,
-      warnings: frozen.every(({ isRunning }) => isRunning)
+      warnings: frozenContainers.every(({ isRunning }) => isRunning)
         ? []
         : ['a frozen container was killed, and its replacement is not frozen'],
     }));
@@ -79,24 +79,24 @@ export class MachineFaults implements FaultableNode {
    * Whether a fault drops this connection. Every simulated request needs a response, so a one-way partition
    * blocks connections in both directions.
    */
-  #drops(source: string, target: Target): boolean {
-    const hit = this.#faults.find(({ fault }) => {
+  #shouldDrop(source: string, target: Target): boolean {
+    const matchingFault = this.#faults.find(({ fault }) => {
       if (fault.action === 'freeze') return false;
       const { pods, peers } = fault.action === 'cut' ? fault : {};
       const isPeer = (host: string, peerPort?: number) =>
         peers?.some(({ range, port = peerPort }) => port === peerPort && rangeContains(range, host)) ?? true;
       const crossesBoundary = (ranges: readonly string[]) => {
-        const [leaves, enters] = [source, target.host].map((host) =>
+        const [leaves, isTargetInside] = [source, target.host].map((host) =>
           ranges.some((range) => rangeContains(range, host)),
         );
-        return leaves !== enters && (leaves ? isPeer(target.host, target.port) : isPeer(source));
+        return leaves !== isTargetInside && (leaves ? isPeer(target.host, target.port) : isPeer(source));
       };
       return (
         pods?.some((uid) => crossesBoundary([this.#machine.sandboxes.get(uid)?.ip ?? ''])) ?? crossesBoundary(this.#ranges)
       );
     });
-    if (hit !== undefined) hit.hits += 1;
-    return hit !== undefined;
+    if (matchingFault !== undefined) matchingFault.hits += 1;
+    return matchingFault !== undefined;
   }
 }
 

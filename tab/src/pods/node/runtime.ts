@@ -66,7 +66,7 @@ export class MachineRuntime implements SimulatedRuntime {
     );
     const container = new Container({ node, sandbox, config: { ...config, mounts }, image });
     node.containers.set(container.status.id, container);
-    void container.ended.then(() => node.onExit?.(sandbox));
+    void container.exited.then(() => node.onExit?.(sandbox));
     return container.status.id;
   }
 

@@ -11,7 +11,7 @@ import { Options, parseNumber } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
 import {
   requireContainer,
-  forever,
+  waitForever,
   killable,
   printLines,
   readFile,
@@ -30,7 +30,7 @@ const unitSeconds = new Map([
   ['d', 86_400],
 ]);
 
-function durationMs(text = ''): number {
+function parseDurationMs(text = ''): number {
   return parseNumber(text.replace(/[smhd]$/, '')) * (unitSeconds.get(text.slice(-1)) ?? 1) * 1000;
 }
 
@@ -45,11 +45,11 @@ const sh: Program = async (task, args) => {
   task.env.delete('IFS');
   if ((inline ?? scriptPath) === undefined && task.stdin instanceof Tty) return interact(task, task.stdin);
   const script = inline ?? (scriptPath === undefined ? await readAllText(task.stdin) : readFile(task, scriptPath));
-  const hasName = (inline ?? scriptPath) !== undefined && words.length > 0;
+  const hasScriptName = (inline ?? scriptPath) !== undefined && words.length > 0;
   const [firstTask] = task.system.tasks;
   const isInit = task.system.container !== undefined && firstTask === task;
   const shell = new Interpreter({
-    args: hasName ? words : ['sh', ...words],
+    args: hasScriptName ? words : ['sh', ...words],
     options,
     ...(isInit && { pid: 1 }),
   });
@@ -132,7 +132,7 @@ const seq: Program = (task, args) => {
 
 const timeout: Program = (task, [time, ...command]) => {
   const killer = new AbortController();
-  const timer = task.system.world.timers.setTimeout(() => killer.abort(), durationMs(time));
+  const timer = task.system.world.timers.setTimeout(() => killer.abort(), parseDurationMs(time));
   return killable(task, killer, terminatedCode, (child) => runProgram(child, command)).finally(() =>
     timer.cancel(),
   );
@@ -169,7 +169,7 @@ export const basicPrograms: Readonly<Record<string, Program>> = {
   true: () => 0,
   false: () => 1,
   sleep: (task, [time]) =>
-    /^inf(inity)?$/.test(time ?? '') ? forever() : sleep(task, durationMs(time)).then(() => 0),
+    /^inf(inity)?$/.test(time ?? '') ? waitForever() : sleep(task, parseDurationMs(time)).then(() => 0),
   hostname,
   expr,
   test,

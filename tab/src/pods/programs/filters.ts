@@ -128,7 +128,7 @@ const createChecksumProgram =
     return 0;
   };
 
-export const filters: Readonly<Record<string, Program>> = {
+export const filterPrograms: Readonly<Record<string, Program>> = {
   tr,
   column,
   paste,

@@ -54,7 +54,7 @@ function createPrinter(task: Task, options: Options, label: readonly string[]) {
   };
 }
 
-function filesOf(task: Task, options: Options): string[] {
+function listInputFiles(task: Task, options: Options): string[] {
   const { files } = task.system;
   if (!options.has('r')) return options.positionals.length > 0 ? options.positionals : ['-'];
   return (options.positionals.length > 0 ? options.positionals : ['.'])
@@ -69,7 +69,7 @@ export const grep: Program = async (task, args) => {
     optionSpec,
   );
   const pattern = patternOf(options);
-  const fileNames = filesOf(task, options);
+  const fileNames = listInputFiles(task, options);
   const stopsAtFirstMatch = options.has('q') || options.has('l');
   const matchesMax = stopsAtFirstMatch ? 1 : options.number('m', Number.POSITIVE_INFINITY);
   const showsNames = (fileNames.length > 1 || options.has('H') || options.has('r')) && !options.has('h');

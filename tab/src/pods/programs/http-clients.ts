@@ -70,16 +70,16 @@ export function fetchUrl(
 /** Returns the last redirect response if the redirect limit is reached. */
 async function fetchWithRedirects(
   task: Task,
-  fetch: FetchOptions,
+  fetchOptions: FetchOptions,
   redirectsLeft = redirectsMax,
 ): Promise<HttpResponse | ConnectError> {
-  const response = await fetchUrl(task, fetch);
+  const response = await fetchUrl(task, fetchOptions);
   const location = response instanceof ConnectError ? undefined : response.headers?.Location;
   if (location === undefined || redirectsLeft === 0) return response;
-  const { host, port } = parseUrl(fetch.url ?? '') ?? {};
+  const { host, port } = parseUrl(fetchOptions.url ?? '') ?? {};
   return fetchWithRedirects(
     task,
-    { ...fetch, url: location.replace(/^\//, `${host}:${port}/`) },
+    { ...fetchOptions, url: location.replace(/^\//, `${host}:${port}/`) },
     redirectsLeft - 1,
   );
 }
@@ -130,7 +130,7 @@ const curl: Program = async (task, args) => {
     method,
     headers: options.all('H'),
   });
-  const finish = (status: number, code = 0, error = '') => {
+  const reportResult = (status: number, code = 0, error = '') => {
     if (code !== 0 && (!options.has('s') || options.has('S'))) task.stderr(`curl: (${code}) ${error}\n`);
     const summary = (options.text('w') ?? '')
       .replaceAll('%{http_code}', String(status).padStart(3, '0'))
@@ -138,14 +138,14 @@ const curl: Program = async (task, args) => {
     task.stdout(summary.replaceAll('\\n', '\n'));
     return code;
   };
-  if (response instanceof ConnectError) return finish(0, ...describeCurlFailure(response, timeoutMs));
+  if (response instanceof ConnectError) return reportResult(0, ...describeCurlFailure(response, timeoutMs));
   const { status, body } = response;
   if (options.has('v')) task.stderr(formatResponseHead(response).replace(/^(?=.)/gm, '< '));
   if (options.has('f') && status >= 400)
-    return finish(status, 22, `The requested URL returned error: ${status}`);
+    return reportResult(status, 22, `The requested URL returned error: ${status}`);
   const head = options.has('i') || options.has('I') ? formatResponseHead(response) : '';
   save(task, options.text('o') ?? '-', options.has('I') ? head : head + body);
-  return finish(status);
+  return reportResult(status);
 };
 
 const wget: Program = async (task, args) => {

@@ -2,7 +2,7 @@ import type { Program } from '../system/contract.js';
 import { awk } from './awk/awk.js';
 import { basicPrograms } from './basic.js';
 import { filePrograms } from './files.js';
-import { filters } from './filters.js';
+import { filterPrograms } from './filters.js';
 import { httpClients } from './http-clients.js';
 import { jq, yq } from './jq.js';
 import { machineFacts } from './machine-facts.js';
@@ -19,7 +19,7 @@ export const commonPrograms: Readonly<Record<string, Program>> = {
   ...textPrograms,
   ...httpClients,
   ...networkTools,
-  ...filters,
+  ...filterPrograms,
   ...runners,
   ...machineFacts,
   awk,

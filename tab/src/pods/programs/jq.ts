@@ -24,7 +24,7 @@ const jqOptions =
 let compiledModule: object | undefined;
 
 /** Runs the real jq. It is compiled synchronously, so that no virtual time passes. */
-async function evaluate(task: Task, filter: string, { input, flags }: { input: string; flags: string[] }) {
+async function runJq(task: Task, filter: string, { input, flags }: { input: string; flags: string[] }) {
   const program = await loadJq({
     instantiateWasm: (imports, done) => {
       compiledModule ??= new WebAssembly.Module(jqBinary());
@@ -62,7 +62,7 @@ export async function jq(task: Task, args: readonly string[]): Promise<number> {
   const [filter = '.', ...fileNames] = options.positionals;
   flags.push(...passedSwitches.filter((name) => options.has(name)).map((name) => `-${name}`));
   const input = options.has('n') && !filter.includes('input') ? '' : await readAllText(inputOf(task, fileNames));
-  const { lines, exitCode } = await evaluate(task, filter, { input, flags });
+  const { lines, exitCode } = await runJq(task, filter, { input, flags });
   // Raw output (-r) is implemented here, because the library would trim whitespace from unquoted strings.
   const isRaw = options.has('r') || options.has('j');
   const outputLines = lines.map((line) => (isRaw && line.startsWith('"') ? JSON.parse(line) : line));
@@ -86,7 +86,7 @@ export async function yq(task: Task, args: readonly string[]): Promise<number> {
     .filter((text) => text.trim() !== '');
   const isJson = options.text('o')?.includes('j') === true;
   const input = documents.map(yamlToJson).join('\n');
-  const { lines, exitCode } = await evaluate(task, filter, { input, flags: isJson ? [] : ['-c'] });
+  const { lines, exitCode } = await runJq(task, filter, { input, flags: isJson ? [] : ['-c'] });
   const jsonToYaml = (line: string, at: number) =>
     line.startsWith('"')
       ? JSON.parse(line)

@@ -26,8 +26,8 @@ const id: Program = (task, args) => {
 
 const uname: Program = (task, args) => {
   const options = new Options(args, 'a s n r m');
-  const facts = Object.entries({ s: 'Linux', n: task.env.get('HOSTNAME'), r: 'simulated', m: 'x86_64' });
-  const selectedFields = facts.filter(([name]) => options.has(name) || options.has('a'));
+  const fields = Object.entries({ s: 'Linux', n: task.env.get('HOSTNAME'), r: 'simulated', m: 'x86_64' });
+  const selectedFields = fields.filter(([name]) => options.has(name) || options.has('a'));
   return printLines(task, [selectedFields.map(([, text]) => text).join(' ') || 'Linux']);
 };
 

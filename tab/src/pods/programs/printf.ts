@@ -24,7 +24,7 @@ export const printf: Program = (task, args) => {
   if (format === undefined) throw new ProgramError('usage: printf FORMAT [ARGUMENT...]', 2);
   for (;;) {
     const countBefore = values.length;
-    task.stdout(applyFormat(format, formatArguments(values)));
+    task.stdout(applyFormat(format, createArgumentReader(values)));
     if (values.length === 0 || values.length === countBefore) return 0;
   }
 };
@@ -33,7 +33,7 @@ export const printf: Program = (task, args) => {
  * Supplies the arguments for a format's conversions by removing them from the front of `values`. A missing
  * value counts as empty, or as 0.
  */
-function formatArguments(values: string[]): FormatArguments {
+function createArgumentReader(values: string[]): FormatArguments {
   return {
     literal: (text) => unescaped(text),
     nextText: (letter) => {

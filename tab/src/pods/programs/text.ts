@@ -7,7 +7,7 @@ import { linesOf, readAllText } from '../system/pipe.js';
 import { inputOf, pathOf, printLines, sleep } from '../system/task.js';
 import { grep } from './grep.js';
 
-const followMs = 1_000;
+const followPollMs = 1_000;
 
 export async function readAllLines(task: Task, names: readonly string[]): Promise<string[]> {
   const text = await readAllText(inputOf(task, names));
@@ -46,7 +46,7 @@ const tail: Program = async (task, args) => {
   );
   while (name !== undefined && (options.has('f') || options.has('F'))) {
     const previousText = readContent() ?? '';
-    await sleep(task, followMs);
+    await sleep(task, followPollMs);
     const text = readContent() ?? '';
     task.stdout(text.startsWith(previousText) ? text.slice(previousText.length) : text);
   }

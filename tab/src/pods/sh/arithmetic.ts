@@ -29,8 +29,8 @@ const operations = new Map(
     '+': (left, right) => left + right,
     '-': (left, right) => left - right,
     '*': (left, right) => left * right,
-    '/': (left, right) => left / divisor(right),
-    '%': (left, right) => left % divisor(right),
+    '/': (left, right) => left / requireNonZero(right),
+    '%': (left, right) => left % requireNonZero(right),
   }),
 );
 
@@ -59,7 +59,7 @@ function integerOperand(text: string): bigint {
   return BigInt.asIntN(64, value);
 }
 
-function divisor(value: bigint): bigint {
+function requireNonZero(value: bigint): bigint {
   if (value === 0n) throw new ProgramError('division by 0');
   return value;
 }

@@ -24,7 +24,7 @@ export function expandBraces(word: Word): Word[] {
   const expandedWords: Word[] = [];
   for (let nextWord = pending.pop(); nextWord !== undefined; nextWord = pending.pop()) {
     const variants = expandFirstGroup(nextWord);
-    if (variants === undefined) expandedWords.push(finish(nextWord));
+    if (variants === undefined) expandedWords.push(joinExpandedWord(nextWord));
     else pending.push(...variants.reverse());
     checkArgumentCount(expandedWords.length + pending.length);
   }
@@ -92,7 +92,7 @@ function sequence(parts: Word): Word[] | undefined {
  * Joins the parts of an expanded word. Rejects words such as `$a{1,2}`: bash reads that as `$a1 $a2`, but
  * this shell has already parsed the variable name.
  */
-function finish(parts: Word): Word {
+function joinExpandedWord(parts: Word): Word {
   const word = joinTexts(parts);
   for (const [index, part] of word.entries()) {
     const isBareVariable = part.kind === 'variable' && !part.hasBraces && !part.isQuoted;

@@ -39,7 +39,7 @@ export function testHolds(task: Task, args: readonly string[]): boolean {
 
 function evaluateBinaryTest(left: string, operator: string, right: string): boolean {
   if (operator.endsWith('=')) return (left === right) !== (operator === '!=');
-  return integerComparison(operator)(decimalInteger(left), decimalInteger(right));
+  return integerComparison(operator)(parseDecimal(left), parseDecimal(right));
 }
 
 function integerComparison(operator: string): (left: bigint, right: bigint) => boolean {
@@ -48,7 +48,7 @@ function integerComparison(operator: string): (left: bigint, right: bigint) => b
   return comparison;
 }
 
-function decimalInteger(text: string): bigint {
+function parseDecimal(text: string): bigint {
   const value = /^\s*[-+]?\d{1,30}[ \t]*$/.test(text) ? BigInt(text) : undefined;
   if (value === undefined || value !== BigInt.asIntN(64, value)) {
     throw new ProgramError(`${text}: integer expression expected`, 2);
@@ -82,11 +82,11 @@ export async function evaluateCondition(task: Task, condition: Condition, shell:
   switch (condition.kind) {
     case '&&':
     case '||': {
-      const decisive = condition.kind === '||';
+      const shortCircuitValue = condition.kind === '||';
       for (const operand of condition.operands) {
-        if ((await evaluateCondition(task, operand, shell)) === decisive) return decisive;
+        if ((await evaluateCondition(task, operand, shell)) === shortCircuitValue) return shortCircuitValue;
       }
-      return !decisive;
+      return !shortCircuitValue;
     }
     case 'not':
       return !(await evaluateCondition(task, condition.operand, shell));

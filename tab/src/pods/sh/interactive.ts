@@ -12,7 +12,7 @@ export async function interact(task: Task, tty: Tty): Promise<number> {
   const shell = new Interpreter({ jobs: new Jobs(task.signal) });
   const { state } = shell;
   const runNextCommand = async (child: Task) => {
-    if (!tty.hasUnread) task.stdout(promptOf(task));
+    if (!tty.hasBufferedInput) task.stdout(promptOf(task));
     const { done, value: line } = await linesOf(tty).next();
     if (!done && line.trim() !== '') return shell.runScript(child, await readContinuationLines(child, line));
     shell.hasExited = done === true;
@@ -26,7 +26,7 @@ export async function interact(task: Task, tty: Tty): Promise<number> {
 export async function readContinuationLines({ stdin, stdout, signal }: Task, line: string): Promise<string> {
   let script = line;
   while (stdin instanceof Tty && isIncomplete(`${script}\n`)) {
-    if (!stdin.hasUnread) stdout('> ');
+    if (!stdin.hasBufferedInput) stdout('> ');
     const nextLine = await unlessKilled(signal, linesOf(stdin).next());
     if (nextLine.done) break;
     script = checkLength(`${script}\n${nextLine.value}`);

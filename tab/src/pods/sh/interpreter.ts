@@ -19,7 +19,7 @@ import { parseScript } from './parse.js';
 import { expandTarget, redirected } from './redirect.js';
 import {
   assignVariable,
-  define,
+  setDefinition,
   initialState,
   Jump,
   readVariable,
@@ -119,15 +119,15 @@ export class Interpreter implements RunningShell {
   }
 
   #callFunction(task: Task, body: Command, functionArgs: readonly string[]): Promise<number> {
-    const { args, hidden, loopDepth } = this.state;
+    const { args, shadowedVariables, loopDepth } = this.state;
     const shadowed = new Map<string, string | undefined>();
     Object.assign(this.state, {
       args: [...args.slice(0, 1), ...functionArgs],
-      hidden: shadowed,
+      shadowedVariables: shadowed,
       loopDepth: 0,
     });
     return this.#callUntilReturn(task, body).finally(() => {
-      Object.assign(this.state, { args, hidden, loopDepth });
+      Object.assign(this.state, { args, shadowedVariables, loopDepth });
       restoreVariables(task, shadowed);
     });
   }
@@ -167,14 +167,14 @@ export class Interpreter implements RunningShell {
         );
         return 0;
       case 'function':
-        define(this.state.functions, command.name, command.body);
+        setDefinition(this.state.functions, command.name, command.body);
         return 0;
       case 'case':
         return this.#runCase(task, command.word, command.branches);
       case 'test':
-        return (await evaluateCondition(task, command.condition, this.#expansions(task))) ? 0 : 1;
+        return (await evaluateCondition(task, command.condition, this.#createExpansions(task))) ? 0 : 1;
       case 'calculation':
-        return expandArithmetic(command.expression, this.#expansions(task)).then(
+        return expandArithmetic(command.expression, this.#createExpansions(task)).then(
           (value) => (value === 0n ? 1 : 0),
           (error: unknown) => reportFailure(task, error),
         );
@@ -193,10 +193,10 @@ export class Interpreter implements RunningShell {
       case 'countingLoop':
         return this.#runCountingLoop(task, command);
       case 'for': {
-        const values = await expandFields(command.words, this.#expansions(task));
+        const values = await expandFields(command.words, this.#createExpansions(task));
         return this.#loop(task, command.body, async () => {
           const value = values.shift();
-          if (value !== undefined) define(task.env, command.name, value);
+          if (value !== undefined) setDefinition(task.env, command.name, value);
           return value !== undefined;
         });
       }
@@ -213,7 +213,7 @@ export class Interpreter implements RunningShell {
   }
 
   async #runCase(task: Task, word: Word, branches: readonly Branch[]): Promise<number> {
-    const expansions = this.#expansions(task);
+    const expansions = this.#createExpansions(task);
     const text = await expandText(word, expansions);
     for (const { patterns, body } of branches) {
       for (const pattern of patterns) {
@@ -225,7 +225,7 @@ export class Interpreter implements RunningShell {
 
   /** Expands the words, then the assignments, and only then applies the redirections. */
   async #runSimple(task: Task, { words, redirects }: SimpleCommand): Promise<number> {
-    const expansions = this.#expansions(task);
+    const expansions = this.#createExpansions(task);
     const substitutionsBefore = this.#substitutions;
     const nameIndex = words.findIndex((word) => !isAssignment(word));
     const assignments = nameIndex < 0 ? words : words.slice(0, nameIndex);
@@ -283,7 +283,7 @@ export class Interpreter implements RunningShell {
   async #redirect(task: Task, redirects: readonly Redirect[]): Promise<Task | undefined> {
     let currentTask = task;
     for (const redirect of redirects) {
-      const target = await expandTarget(redirect, this.#expansions(currentTask));
+      const target = await expandTarget(redirect, this.#createExpansions(currentTask));
       try {
         currentTask = redirected(currentTask, redirect.operator, target);
       } catch (error) {
@@ -349,9 +349,9 @@ export class Interpreter implements RunningShell {
   async #runCountingLoop(task: Task, { start, condition, step, body }: CountingLoop): Promise<number> {
     let update = start;
     return this.#loop(task, body, async () => {
-      await expandArithmetic(update, this.#expansions(task));
+      await expandArithmetic(update, this.#createExpansions(task));
       update = step;
-      return (await expandArithmetic(condition, this.#expansions(task))) !== 0n;
+      return (await expandArithmetic(condition, this.#createExpansions(task))) !== 0n;
     });
   }
 
@@ -381,13 +381,13 @@ export class Interpreter implements RunningShell {
     }
   }
 
-  #expansions(task: Task): Expansions {
+  #createExpansions(task: Task): Expansions {
     const { state } = this;
     return {
       args: state.args.slice(1),
       requiresVariables: state.options.has('nounset'),
       get: (name) => readVariable(task, state, name),
-      set: (name, value) => define(task.env, name, value),
+      set: (name, value) => setDefinition(task.env, name, value),
       matchPaths: (pattern) => matchingPaths(task, pattern),
       output: async (command) => {
         const { text, code } = await this.#captureOutput(task, command);

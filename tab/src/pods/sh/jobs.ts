@@ -11,7 +11,7 @@ export interface ShellJob {
   readonly pid: number;
   readonly commandLine: string;
   readonly killer: AbortController;
-  readonly ended: Promise<number>;
+  readonly exited: Promise<number>;
 }
 
 /** The background jobs of one shell. */
@@ -33,7 +33,7 @@ export class Jobs {
 
   /** Returns the jobs of a subshell, which can list and kill those of its parent, but not wait for them. */
   inherited(): Jobs {
-    const runningJobs = this.runningJobs.map((job) => ({ ...job, ended: Promise.resolve(0) }));
+    const runningJobs = this.runningJobs.map((job) => ({ ...job, exited: Promise.resolve(0) }));
     return Object.assign(new Jobs(), { runningJobs, lastPid: this.lastPid });
   }
 
@@ -41,7 +41,7 @@ export class Jobs {
     if (this.runningJobs.length >= jobsMax) throw new ProgramError(`can't fork: ${jobsMax} jobs are running`, 2);
     const signal = this.#lifetime ?? task.signal;
     const killer = new AbortController();
-    const ended = killable({ ...task, signal, stdin: Pipe.of('') }, killer, terminatedCode, work)
+    const exited = killable({ ...task, signal, stdin: Pipe.of('') }, killer, terminatedCode, work)
       .catch(exitCodeIfKilled(signal, terminatedCode))
       .finally(() => {
         this.runningJobs = this.runningJobs.filter((other) => other !== job);
@@ -52,7 +52,7 @@ export class Jobs {
       pid: this.lastPid,
       commandLine,
       killer,
-      ended,
+      exited,
     };
     this.runningJobs = [...this.runningJobs, job];
     this.#recent = [...this.#recent, job].slice(-jobsMax);
@@ -60,8 +60,8 @@ export class Jobs {
   }
 
   /** Waits for a job. Returns its exit code, or undefined if there is no such job. */
-  async exitCode(jobSpec: string): Promise<number | undefined> {
-    return (this.find(jobSpec) ?? this.#recent.find(({ pid }) => String(pid) === jobSpec))?.ended;
+  async waitFor(jobSpec: string): Promise<number | undefined> {
+    return (this.find(jobSpec) ?? this.#recent.find(({ pid }) => String(pid) === jobSpec))?.exited;
   }
 
   /** Finds a job by `%NUMBER` or its process id. `%%` is the latest. */

@@ -7,17 +7,17 @@ import { type Condition, type Part, unquotedText, type Word } from './syntax.js'
 export function parseCondition(source: Source, wordParser: WordParser): Condition {
   const joined = (kind: '&&' | '||', operand: () => Condition): Condition => {
     const operands = [operand()];
-    while (source.hasToken(kind === '&&' ? /&&\s*/y : /\|\|\s*/y)) operands.push(operand());
+    while (source.acceptToken(kind === '&&' ? /&&\s*/y : /\|\|\s*/y)) operands.push(operand());
     return { kind, operands };
   };
   const parseOr = (): Condition => joined('||', () => joined('&&', primary));
   const operand = (): Word => {
-    if (source.hasToken(/(?=\]\](?![^\s;&|)]))/y)) throw source.unexpected();
+    if (source.acceptToken(/(?=\]\](?![^\s;&|)]))/y)) throw source.unexpected();
     return wordParser.parseWord();
   };
   const primary = (): Condition => {
-    if (source.hasToken(/!(?=\s)/y)) return { kind: 'not', operand: source.nested(primary) };
-    if (source.hasToken(/\(/y)) {
+    if (source.acceptToken(/!(?=\s)/y)) return { kind: 'not', operand: source.nested(primary) };
+    if (source.acceptToken(/\(/y)) {
       const inner = source.nested(parseOr);
       source.expect(')');
       return inner;

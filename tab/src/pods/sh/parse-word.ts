@@ -34,7 +34,7 @@ export interface CommandParsers {
   /** Parses commands up to and including the closing parenthesis. */
   readonly substitution: () => Command;
   readonly parseScript: (source: Source) => Command;
-  readonly document: (source: Source) => Word;
+  readonly parseHereDocument: (source: Source) => Word;
 }
 
 /** Parses the words of a shell script, including their quotes and expansions. */
@@ -62,7 +62,7 @@ export class WordParser {
   }
 
   /** Reads the rest of the source like a here-document, in which quotes have no meaning. */
-  document(): Word {
+  parseHereDocument(): Word {
     return this.#quotedParts(/$/y, /\\[$`\\\n]/y);
   }
 
@@ -81,7 +81,7 @@ export class WordParser {
   }
 
   parseArithmetic(text: string): Word {
-    return this.#commandParsers.document(this.#source.nestedSource(text));
+    return this.#commandParsers.parseHereDocument(this.#source.nestedSource(text));
   }
 
   #unquotedParts(): Part[] {
@@ -93,15 +93,15 @@ export class WordParser {
       return [quotedText(text)];
     }
     if (source.accept(/<\(/y)) return [{ kind: 'outputFile', isQuoted: true, command: this.#substitution() }];
-    if (source.accept(/"/y)) return this.#doubleQuoted();
+    if (source.accept(/"/y)) return this.#parseDoubleQuoted();
     if (source.accept(/'/y)) return [quotedText(this.#readQuotedText(/[^']*'/y))];
     if (source.accept(/\\\n/y)) return [];
-    const escaped = source.take(/\\./suy);
-    if (escaped !== undefined) return [quotedText(escaped.slice(1))];
-    return [this.#expansion(false) ?? unquotedText(source.take(/\w+|./suy) ?? '')];
+    const escapedText = source.take(/\\./suy);
+    if (escapedText !== undefined) return [quotedText(escapedText.slice(1))];
+    return [this.#parseExpansion(false) ?? unquotedText(source.take(/\w+|./suy) ?? '')];
   }
 
-  #doubleQuoted(): Part[] {
+  #parseDoubleQuoted(): Part[] {
     const parts = this.#quotedParts(/"/y, /\\[$`\\\n"]/y);
     this.#source.expect('"');
     // Quotes make a field even if they are empty, except for "$@" without arguments.
@@ -113,15 +113,15 @@ export class WordParser {
     const source = this.#source;
     const parts: Part[] = [];
     while (!source.isAtEnd && !source.sees(end)) {
-      const escaped = source.take(escapes)?.slice(1);
-      if (escaped === undefined)
-        parts.push(this.#expansion(true) ?? quotedText(source.take(/.[^"':}`$\\]*/sy) ?? ''));
-      else if (escaped !== '\n') parts.push(quotedText(escaped));
+      const escapedText = source.take(escapes)?.slice(1);
+      if (escapedText === undefined)
+        parts.push(this.#parseExpansion(true) ?? quotedText(source.take(/.[^"':}`$\\]*/sy) ?? ''));
+      else if (escapedText !== '\n') parts.push(quotedText(escapedText));
     }
     return parts;
   }
 
-  #expansion(isQuoted: boolean): Part | undefined {
+  #parseExpansion(isQuoted: boolean): Part | undefined {
     const source = this.#source;
     if (!source.sees(/[`$]/y)) return undefined;
     source.refuse(unsupportedExpansions);

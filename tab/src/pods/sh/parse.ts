@@ -58,14 +58,14 @@ class Parser {
   readonly #source: Source;
   readonly #wordParser: WordParser;
   /** Here-documents, whose texts begin after the current line. */
-  #documents: Redirect[] = [];
+  #hereDocuments: Redirect[] = [];
 
   constructor(source: Source) {
     this.#source = source;
     this.#wordParser = new WordParser(source, {
       substitution: () => this.#substitution(),
       parseScript: (inner) => new Parser(inner).parseAll(),
-      document: (inner) => new Parser(inner).#wordParser.document(),
+      parseHereDocument: (inner) => new Parser(inner).#wordParser.parseHereDocument(),
     });
   }
 
@@ -77,10 +77,10 @@ class Parser {
   }
 
   #substitution(): Command {
-    const outerDocuments = this.#documents.splice(0);
+    const outerDocuments = this.#hereDocuments.splice(0);
     const command = this.#parseList();
     this.#source.expect(')');
-    this.#documents = [...outerDocuments, ...this.#documents];
+    this.#hereDocuments = [...outerDocuments, ...this.#hereDocuments];
     if (command.commands.some((inner) => inner.kind === 'simple' && inner.words.length === 0)) {
       throw new UnsupportedError('$(<FILE); use $(cat FILE)');
     }
@@ -127,10 +127,10 @@ class Parser {
 
   #pipeline(): Command {
     const source = this.#source;
-    if (source.hasToken(keyword('!'))) return { kind: 'not', command: source.nested(() => this.#pipeline()) };
+    if (source.acceptToken(keyword('!'))) return { kind: 'not', command: source.nested(() => this.#pipeline()) };
     const first = this.#parseCommand();
     const commands = [first];
-    while (source.hasToken(/\|(?!\|)/y)) {
+    while (source.acceptToken(/\|(?!\|)/y)) {
       source.refuse([[/&/y, 'the pipe |&; use 2>&1 |']]);
       this.#skipNewlines();
       commands.push(this.#parseCommand());
@@ -144,11 +144,11 @@ class Parser {
     source.refuse(unsupportedCommands);
     if (source.sees(endOfList) || source.sees(keyword('in|!|\\]\\]'))) throw source.unexpected();
     const functionHeader = source.take(/function +[\w.:-]+( *\( *\))?|[\w.:-]+ *\( *\)/y);
-    if (functionHeader !== undefined) return this.#function(functionHeader.replace(/^function |[ ()]/g, ''));
+    if (functionHeader !== undefined) return this.#parseFunction(functionHeader.replace(/^function |[ ()]/g, ''));
     return this.#redirectedCompound() ?? this.#simple();
   }
 
-  #function(name: string): Command {
+  #parseFunction(name: string): Command {
     this.#skipNewlines();
     const body = this.#redirectedCompound();
     if (body === undefined) throw this.#source.unexpected('{');
@@ -159,11 +159,11 @@ class Parser {
     const source = this.#source;
     const words: Word[] = [];
     const redirects = this.#redirects();
-    let hasName = false;
+    let hasCommandName = false;
     while (!source.sees(endOfWord)) {
-      if (!hasName) source.refuse(unsupportedAssignments);
+      if (!hasCommandName) source.refuse(unsupportedAssignments);
       const word = this.#wordParser.parseWord();
-      hasName ||= !isAssignment(word);
+      hasCommandName ||= !isAssignment(word);
       words.push(word);
       redirects.push(...this.#redirects());
     }
@@ -199,7 +199,7 @@ class Parser {
       case 'until':
         return { kind: opening, condition: this.#parseBodyUntil('do'), body: this.#parseBodyUntil('done') };
       case 'for':
-        return source.hasToken(/\(\(/y) ? this.#parseCountingLoop() : this.#forLoop();
+        return source.acceptToken(/\(\(/y) ? this.#parseCountingLoop() : this.#parseForLoop();
       default:
         return undefined;
     }
@@ -210,10 +210,10 @@ class Parser {
     const word = this.#wordParser.parseWord();
     this.#expectKeyword('in');
     const branches: Branch[] = [];
-    for (this.#skipNewlines(); !source.hasToken(keyword('esac')); this.#skipNewlines()) {
+    for (this.#skipNewlines(); !source.acceptToken(keyword('esac')); this.#skipNewlines()) {
       source.accept(/\(/y);
       const patterns = [this.#wordParser.parseWord()];
-      while (source.hasToken(/\|/y)) patterns.push(this.#wordParser.parseWord());
+      while (source.acceptToken(/\|/y)) patterns.push(this.#wordParser.parseWord());
       source.expect(')');
       branches.push({ patterns, body: this.#parseList() });
       source.refuse([[/;;?&/y, ';& and ;;& in case']]);
@@ -247,15 +247,15 @@ class Parser {
     };
   }
 
-  #forLoop(): Command {
+  #parseForLoop(): Command {
     const source = this.#source;
     const name = source.token(/[A-Za-z_]\w*/y);
     if (name === undefined) throw source.unexpected('a variable name');
     this.#skipNewlines();
-    if (!source.hasToken(keyword('in')))
+    if (!source.acceptToken(keyword('in')))
       return { kind: 'for', name, words: [allArguments], body: this.#loopBody() };
     const words: Word[] = [];
-    while (!source.hasToken(/(?=[;\n])/y)) words.push(this.#wordParser.parseWord());
+    while (!source.acceptToken(/(?=[;\n])/y)) words.push(this.#wordParser.parseWord());
     return { kind: 'for', name, words, body: this.#loopBody() };
   }
 
@@ -269,7 +269,7 @@ class Parser {
 
   #expectKeyword(word: string): void {
     this.#skipNewlines();
-    if (!this.#source.hasToken(keyword(word))) throw this.#source.unexpected(word);
+    if (!this.#source.acceptToken(keyword(word))) throw this.#source.unexpected(word);
   }
 
   #redirects(): Redirect[] {
@@ -281,7 +281,7 @@ class Parser {
       const operator = source.take(/0?(<<[-<]?|<(?!\())|[12]?>&|[12&]?>>?(?!\()/y)?.replace('0', '');
       if (operator === undefined) return redirects;
       const redirect = { operator, target: this.#wordParser.parseWord() };
-      if (/^<<-?$/.test(operator)) this.#documents.push(redirect);
+      if (/^<<-?$/.test(operator)) this.#hereDocuments.push(redirect);
       redirects.push(redirect);
     }
   }
@@ -289,7 +289,7 @@ class Parser {
   /** Replaces the delimiter of each here-document with its text. */
   #readDocuments(): void {
     const source = this.#source;
-    for (const document of this.#documents.splice(0)) {
+    for (const document of this.#hereDocuments.splice(0)) {
       const delimiter = delimiterText(document.target);
       const isLiteral = document.target.some(({ isQuoted }) => isQuoted);
       let text = '';
@@ -300,12 +300,12 @@ class Parser {
         if (line.replace(/\r?\n$/, '') === delimiter) break;
         text += line;
       }
-      document.target = isLiteral ? [quotedText(text)] : new Parser(source.nestedSource(text)).#wordParser.document();
+      document.target = isLiteral ? [quotedText(text)] : new Parser(source.nestedSource(text)).#wordParser.parseHereDocument();
     }
   }
 
   #skipNewlines(): void {
-    while (this.#source.hasToken(/\n/y)) this.#readDocuments();
+    while (this.#source.acceptToken(/\n/y)) this.#readDocuments();
   }
 }
 

@@ -41,7 +41,7 @@ export class Source extends Scanner {
     return this.take(pattern);
   }
 
-  hasToken(pattern: RegExp): boolean {
+  acceptToken(pattern: RegExp): boolean {
     return this.token(pattern) !== undefined;
   }
 

@@ -28,7 +28,7 @@ export interface ShellState {
   readonly aliases: Map<string, string>;
   readonly functions: Map<string, Command>;
   /** The values that `local` has hidden in the current function. Undefined outside of functions. */
-  hidden: Map<string, string | undefined> | undefined;
+  shadowedVariables: Map<string, string | undefined> | undefined;
   /** The number of loops that `break` can leave. */
   loopDepth: number;
   /** Whether a function or a sourced file is running. */
@@ -46,7 +46,7 @@ export function initialState(): ShellState {
     jobs: new Jobs(),
     aliases: new Map(),
     functions: new Map(),
-    hidden: undefined,
+    shadowedVariables: undefined,
     loopDepth: 0,
     canReturn: false,
     hasDefaultIfs: true,
@@ -60,7 +60,7 @@ export function subshellState(parent: ShellState): ShellState {
     jobs: parent.jobs.inherited(),
     aliases: new Map(parent.aliases),
     functions: new Map(parent.functions),
-    hidden: parent.hidden && new Map(),
+    shadowedVariables: parent.shadowedVariables && new Map(),
     loopDepth: 0,
   };
 }
@@ -93,12 +93,12 @@ export function readVariable({ env, system }: Task, state: ShellState, name: str
 
 /** Sets a variable from `NAME=VALUE`. */
 export function assignVariable({ env }: Task, assignment: string): void {
-  const equals = assignment.indexOf('=');
-  if (equals > 0) define(env, assignment.slice(0, equals), assignment.slice(equals + 1));
+  const equalsIndex = assignment.indexOf('=');
+  if (equalsIndex > 0) setDefinition(env, assignment.slice(0, equalsIndex), assignment.slice(equalsIndex + 1));
 }
 
 /** Adds or replaces a variable, an alias or a function. */
-export function define<T>(definitions: Map<string, T>, name: string, value: T): void {
+export function setDefinition<T>(definitions: Map<string, T>, name: string, value: T): void {
   if (definitions.size >= definitionsMax && !definitions.has(name)) {
     throw new ProgramError(`a shell may have at most ${definitionsMax} variables`);
   }

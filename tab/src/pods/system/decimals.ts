@@ -3,16 +3,16 @@
 
 /** Returns `value * 10 ** power`, rounded to the nearest integer. */
 function scaled(value: number, power: number): bigint {
-  let doubled = value;
+  let scaledValue = value;
   let denominator = 10n ** BigInt(Math.max(0, -power));
-  while (!Number.isInteger(doubled)) {
-    doubled *= 2;
+  while (!Number.isInteger(scaledValue)) {
+    scaledValue *= 2;
     denominator *= 2n;
   }
-  const numerator = BigInt(doubled) * 10n ** BigInt(Math.max(0, power));
+  const numerator = BigInt(scaledValue) * 10n ** BigInt(Math.max(0, power));
   const quotient = numerator / denominator;
-  const excess = 2n * (numerator % denominator) - denominator;
-  const roundsUp = excess > 0n || (excess === 0n && quotient % 2n === 1n);
+  const excessOverHalf = 2n * (numerator % denominator) - denominator;
+  const roundsUp = excessOverHalf > 0n || (excessOverHalf === 0n && quotient % 2n === 1n);
   return roundsUp ? quotient + 1n : quotient;
 }
 

@@ -44,7 +44,7 @@ interface FilesOptions {
 export class Files {
   readonly #root: DiskLocation;
   /** The files below /dev/fd, stored separately so that the dashboard's editor does not list them. */
-  readonly #descriptors: TextDisk = new Map();
+  readonly #descriptorFiles: TextDisk = new Map();
   /** The volume mounts by container path, longest path first. */
   readonly #mounts: ReadonlyMap<string, DiskLocation>;
 
@@ -124,7 +124,7 @@ export class Files {
 
   #locate(absolutePath: string): DiskLocation {
     const path = diskPath(absolutePath);
-    if (path.startsWith('dev/fd/')) return { disk: this.#descriptors, path, isReadOnly: false };
+    if (path.startsWith('dev/fd/')) return { disk: this.#descriptorFiles, path, isReadOnly: false };
     const [top, location] = [...this.#mounts].find(([folder]) => isWithin(path, folder)) ?? ['', this.#root];
     return { ...location, path: diskPath(`${location.path}/${path.slice(top.length)}`) };
   }

@@ -94,8 +94,8 @@ function signPrefix({ flags }: Conversion, isNegative: boolean): string {
 
 function padNumber(conversion: Conversion, sign: string, digits: string): string {
   const { flags, width, letter } = conversion;
-  const hasZeros = flags.includes('0') && !flags.includes('-');
-  const text = sign + digits.padStart(hasZeros ? width - sign.length : 0, '0');
+  const padsWithZeros = flags.includes('0') && !flags.includes('-');
+  const text = sign + digits.padStart(padsWithZeros ? width - sign.length : 0, '0');
   return pad(conversion, 'XEG'.includes(letter) ? text.toUpperCase() : text);
 }
 

@@ -26,13 +26,13 @@ export class Options {
           /^--([^=]*)(?:=(.*))?$/s.exec(word) ?? /^-(.)(.+)?$/s.exec(word) ?? [];
         const option = options.find(({ names }) => names.includes(name));
         if (option === undefined) {
-          const supportedOptions = options.map(({ names: [first = ''] }) => dashed(first)).join(' ');
-          throw new UnsupportedError(`the option ${dashed(name)} (supported: ${supportedOptions || 'none'})`);
+          const supportedOptions = options.map(({ names: [first = ''] }) => withDashes(first)).join(' ');
+          throw new UnsupportedError(`the option ${withDashes(name)} (supported: ${supportedOptions || 'none'})`);
         }
         // Splits combined flags: after `-a` in `-ab`, parsing continues with `-b`.
         if (!option.hasValue && attachedValue !== undefined) remainingArgs.unshift(`-${attachedValue}`);
         const value = option.hasValue ? (attachedValue ?? remainingArgs.shift()) : '';
-        if (value === undefined) throw new ProgramError(`${dashed(name)} requires an argument`, 2);
+        if (value === undefined) throw new ProgramError(`${withDashes(name)} requires an argument`, 2);
         const [key = ''] = option.names;
         this.#values.set(key, [...this.all(key), value]);
       }
@@ -57,7 +57,7 @@ export class Options {
   }
 }
 
-const dashed = (name: string) => (name.length === 1 ? `-${name}` : `--${name}`);
+const withDashes = (name: string) => (name.length === 1 ? `-${name}` : `--${name}`);
 
 export function parseNumber(text = ''): number {
   if (!/^[+-]?(\d{1,15}|\d{0,15}\.\d+)$/.test(text)) throw new ProgramError(`invalid number '${text}'`, 2);

@@ -146,7 +146,7 @@ class Translator {
       if (isExtended) throw unsupportedError(`an unescaped ${character} in the middle`);
     }
     this.#previous = 'character';
-    if (character === '\\') return this.#escape();
+    if (character === '\\') return this.#translateEscape();
     if (character === '[') return this.#translateBracket();
     return character === '.' ? '.' : literalPattern(character);
   }
@@ -157,7 +157,7 @@ class Translator {
     return source;
   }
 
-  #escape(): string {
+  #translateEscape(): string {
     const { program } = this.#syntax;
     const followsWord = this.#scanner.sees(/(?<=(?<!\\)\w\\)/y);
     const character = this.#scanner.next();

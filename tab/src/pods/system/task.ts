@@ -119,7 +119,7 @@ export function sleep({ system, signal }: Task, delayMs: number): Promise<void> 
 }
 
 /** Never resolves. A program returns this promise to keep running until it is killed. */
-export const forever = (): Promise<never> => new Promise(() => {});
+export const waitForever = (): Promise<never> => new Promise(() => {});
 
 export function pathOf({ env }: Pick<Task, 'env'>, name: string): string {
   return `/${diskPath(name.startsWith('/') ? name : `${env.get('PWD') ?? ''}/${name}`)}`;

@@ -23,7 +23,7 @@ export class Tty implements AsyncIterable<string> {
     this.screen = screen;
   }
 
-  get hasUnread(): boolean {
+  get hasBufferedInput(): boolean {
     return this.#unread !== '';
   }
 
@@ -59,8 +59,8 @@ export class Tty implements AsyncIterable<string> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<string> {
-    while (this.hasUnread || !this.#isClosed) {
-      if (this.hasUnread) {
+    while (this.hasBufferedInput || !this.#isClosed) {
+      if (this.hasBufferedInput) {
         const line = this.#unread.slice(0, this.#unread.indexOf('\n') + 1 || undefined);
         const [piece = ''] = line.split(controlKeys.endOfInput, 1);
         this.#unread = this.#unread.slice(piece.length || 1);

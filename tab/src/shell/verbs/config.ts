@@ -52,14 +52,14 @@ const view = readVerb(
   '[--minify]',
   ['--minify', '--raw', '--flatten', outputFlag],
   (config, { args, printer }) => {
-    if (args.has('minify')) {
+    if (args.isEnabled('minify')) {
       const { cluster, user } = requireEntry(config, 'context', config.currentContext);
       const retainedNames = { cluster, user, context: config.currentContext };
       for (const section of sections)
         for (const name of config.entries(section).keys())
           if (name !== retainedNames[section]) config.set(section, name, undefined);
     }
-    if (!args.has('raw') && !args.has('flatten'))
+    if (!args.isEnabled('raw') && !args.isEnabled('flatten'))
       for (const user of config.entries('user').values())
         for (const key of ['token', 'password']) user[key] &&= 'REDACTED';
     const object = { ...config.fields, metadata: {} };
@@ -82,7 +82,7 @@ const getContexts = readVerb(
         String(cell ?? ''),
       );
     });
-    if (!args.has('no-headers')) rows.unshift(['CURRENT', 'NAME', 'CLUSTER', 'AUTHINFO', 'NAMESPACE']);
+    if (!args.isEnabled('no-headers')) rows.unshift(['CURRENT', 'NAME', 'CLUSTER', 'AUTHINFO', 'NAMESPACE']);
     return (args.text('output') === 'name' ? names : columns(rows)).join('\n');
   },
 );
@@ -107,7 +107,7 @@ export const configVerbs: readonly TabVerb[] = [
     '(NAME | --current) [--namespace=NAME]',
     ['--current', '--cluster=NAME', '--user=NAME'],
     (config, kubectl) => {
-      const name = kubectl.args.has('current') ? config.currentContext : kubectl.newName();
+      const name = kubectl.args.isEnabled('current') ? config.currentContext : kubectl.newName();
       const outcome = config.entries('context').has(name) ? 'modified' : 'created';
       merge(config, 'context', name, kubectl);
       return `Context "${name}" ${outcome}.`;

@@ -44,10 +44,10 @@ function resolvePort(pod: Pod, service: Service | undefined, requestedPort: stri
   if (service && !servicePort)
     throw new KubectlError(`Service ${service.metadata.name} does not have a service port ${requestedPort}`);
   const target = String(servicePort?.targetPort ?? requestedPort);
-  const declared = pod.spec?.containers
+  const declaredPort = pod.spec?.containers
     .flatMap(({ ports = [] }) => ports)
     .find(({ name }) => ['', name].includes(target));
-  const port = declared?.containerPort ?? Number(target || 80);
+  const port = declaredPort?.containerPort ?? Number(target || 80);
   if (Number.isInteger(port) && port > 0 && port <= 65_535) return port;
   throw new KubectlError(`Pod '${pod.metadata.name}' does not have a named port '${target}'`);
 }

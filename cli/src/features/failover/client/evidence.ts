@@ -12,7 +12,7 @@ import { callChaos } from '../../faults/engine.js';
 import type { Period } from '../contract.js';
 import type { Session } from '../session.js';
 import type { Operation } from './log.js';
-import { gapsOf, stallMs } from './metrics.js';
+import { findGaps, stallMs } from './metrics.js';
 
 const periodMs = 1_000;
 
@@ -54,7 +54,7 @@ export function observationsOf(
   target: ServicePort,
 ): Observation[] {
   const recent = operations.filter(({ timeMs }) => timeMs > period.fromMs);
-  const disturbances = gapsOf(operations, period.toMs).filter(
+  const disturbances = findGaps(operations, period.toMs).filter(
     (gap) => gap.isDisturbed && gap.toMs > period.fromMs,
   );
   const observations: Observation[] = [];
@@ -65,7 +65,7 @@ export function observationsOf(
     const gaps = disturbances.filter((gap) => gap.toMs > startMs && gap.fromMs < toMs);
     const isStalled = gaps.some((gap) => gap.toMs - gap.fromMs > stallMs);
     const failed = Math.max(inPeriod.length - succeeded, isStalled ? 1 : 0);
-    const failing = failed > 0 && {
+    const failurePeriod = failed > 0 && {
       failedFromMs: Math.max(startMs, gaps[0]?.fromMs ?? startMs),
       failedToMs: Math.min(toMs, gaps.at(-1)?.toMs ?? toMs),
     };
@@ -78,7 +78,7 @@ export function observationsOf(
         succeeded,
         failed,
         ...(isStalled && inPeriod.length === succeeded && { stalled: 1 }),
-        ...failing,
+        ...failurePeriod,
       });
   }
   return observations;

@@ -5,7 +5,7 @@ const logBytesMax = 20 * 2 ** 20;
 const outcomes = ['ok', 'fail', 'unknown'] as const;
 /** Invisible text: colours, cursor movements, and other control and format characters. */
 const invisible = /(?!\s)\p{Cc}(?:\[[0-?]*[ -/]*[@-~]|\([A-Z])?|\p{Cf}/gu;
-const errorMention = /kubelab\W{1,3}(?:fail|unknown)\b/i;
+const errorMentionPattern = /kubelab\W{1,3}(?:fail|unknown)\b/i;
 
 export interface Operation {
   /** When the container runtime received the line. */
@@ -34,7 +34,7 @@ export class ClientLog {
   /** The last read of all values that followed the last acknowledged write. */
   readBack: ReadBack | undefined;
   /** When the first read after the last acknowledged write began. */
-  firstReadMs: number | undefined;
+  firstReadAtMs: number | undefined;
   /** The first reason why the log cannot be trusted. */
   defect: string | undefined;
   receivedBytes = 0;
@@ -81,7 +81,7 @@ export class ClientLog {
     const [time = '', marker, verb, ...words] = visible.split(/\s+/);
     this.lines.push(marker === 'kubelab' ? visible : line);
     if (marker !== 'kubelab') {
-      if (this.operations.length > 0 && errorMention.test(visible))
+      if (this.operations.length > 0 && errorMentionPattern.test(visible))
         this.#strayErrorLine ??= this.lines.length;
       return;
     }
@@ -93,7 +93,7 @@ export class ClientLog {
   }
 
   #addRead(timeMs: number, values: readonly string[]): void {
-    this.firstReadMs ??= timeMs;
+    this.firstReadAtMs ??= timeMs;
     if (this.readBack === undefined || this.readBack.isSupersededBy(timeMs, values))
       this.readBack = new ReadBack(timeMs, this.acknowledgedValues);
     this.readBack.add(timeMs, values);
@@ -119,7 +119,7 @@ export class ClientLog {
     if (writtenValue === '' || this.acknowledgedValues.has(writtenValue)) this.#reject('each write needs a unique value');
     this.acknowledgedValues.add(writtenValue);
     this.readBack = undefined;
-    this.firstReadMs = undefined;
+    this.firstReadAtMs = undefined;
   }
 
   #reject(reason: string, lineNumber = this.lines.length): void {

@@ -17,23 +17,23 @@ const examplesMax = 5;
 export interface Gap extends Period {
   /** The gap contains an error, or is long enough to be a stall. */
   readonly isDisturbed: boolean;
-  readonly firstErrorMs?: number | undefined;
+  readonly firstErrorAtMs?: number | undefined;
   /** The gap follows the client's last success. */
   readonly isOpen: boolean;
 }
 
-export function gapsOf(operations: readonly Operation[], endMs: number): Gap[] {
+export function findGaps(operations: readonly Operation[], endMs: number): Gap[] {
   const gaps: Gap[] = [];
   let fromMs: number | undefined;
-  let firstErrorMs: number | undefined;
+  let firstErrorAtMs: number | undefined;
   const addGap = (toMs: number, isOpen: boolean) => {
     if (fromMs !== undefined)
       gaps.push({
         fromMs,
         toMs,
         isOpen,
-        firstErrorMs,
-        isDisturbed: firstErrorMs !== undefined || toMs - fromMs > stallMs,
+        firstErrorAtMs,
+        isDisturbed: firstErrorAtMs !== undefined || toMs - fromMs > stallMs,
       });
   };
   for (const { outcome, timeMs } of operations) {
@@ -41,7 +41,7 @@ export function gapsOf(operations: readonly Operation[], endMs: number): Gap[] {
       addGap(timeMs, false);
       fromMs = timeMs;
     }
-    firstErrorMs = outcome === 'ok' ? undefined : (firstErrorMs ?? timeMs);
+    firstErrorAtMs = outcome === 'ok' ? undefined : (firstErrorAtMs ?? timeMs);
   }
   addGap(Math.max(endMs, fromMs ?? endMs), true);
   return gaps;
@@ -70,7 +70,7 @@ export function metricsOf(log: ClientLog, faults: readonly Period[], endMs: numb
   const operations = log.operations.filter(({ timeMs }) => timeMs >= startMs);
   const errors = operations.filter(({ outcome }) => outcome !== 'ok');
   const failed = errors.filter(({ outcome }) => outcome === 'fail').length;
-  const gaps = gapsOf(log.operations, endMs).filter(({ toMs }) => toMs >= startMs);
+  const gaps = findGaps(log.operations, endMs).filter(({ toMs }) => toMs >= startMs);
   const latencies = latenciesOf(operations);
   return {
     succeeded: operations.length - errors.length,
@@ -110,9 +110,9 @@ type ReadMetrics = Pick<
  * Compares the client's final read with its writes. A read made before the faults were healed is ignored,
  * because it may come from a primary whose data is discarded later.
  */
-function readMetrics(log: ClientLog, healedMs: number): ReadMetrics {
+function readMetrics(log: ClientLog, healedAtMs: number): ReadMetrics {
   const { acknowledgedValues, unacknowledged, unnamedWrites, readBack } = log;
-  if (acknowledgedValues.size === 0 || readBack === undefined || readBack.startedAtMs < healedMs)
+  if (acknowledgedValues.size === 0 || readBack === undefined || readBack.startedAtMs < healedAtMs)
     return {
       lostWrites: null,
       lostValues: [],
@@ -128,7 +128,7 @@ function readMetrics(log: ClientLog, healedMs: number): ReadMetrics {
   return {
     lostWrites: lost.length,
     lostValues: lost.slice(0, examplesMax),
-    duplicateValues: readBack.duplicates,
+    duplicateValues: readBack.duplicateCount,
     refusedValues,
     unwrittenValues: Math.max(0, unexpected.length - refusedValues - unnamedWrites),
   };
@@ -157,8 +157,8 @@ export function timelineOf(operations: readonly Operation[], endMs: number): Buc
   if (startMs === undefined) return [];
   const spanMs = Math.max(endMs, operations.at(-1)?.timeMs ?? endMs) - startMs + 1;
   // With fewer than about four operations in a bucket, a steady rate would look uneven.
-  const evenMs = Math.min(1_000, (4 * spanMs) / operations.length);
-  const bucketMs = Math.ceil(Math.max(spanMs / bucketsMax, evenMs) / bucketStepMs) * bucketStepMs;
+  const smoothBucketMs = Math.min(1_000, (4 * spanMs) / operations.length);
+  const bucketMs = Math.ceil(Math.max(spanMs / bucketsMax, smoothBucketMs) / bucketStepMs) * bucketStepMs;
   const groups = Array.from({ length: Math.ceil(spanMs / bucketMs) }, (): Operation[] => []);
   for (const operation of operations)
     groups[Math.floor((operation.timeMs - startMs) / bucketMs)]?.push(operation);

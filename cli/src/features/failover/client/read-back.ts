@@ -9,7 +9,7 @@ export class ReadBack {
   /** When the read began. */
   readonly startedAtMs: number;
   readonly values = new Set<string>();
-  duplicates = 0;
+  duplicateCount = 0;
   readonly #acknowledgedValues: ReadonlySet<string>;
   #acknowledgedReadCount = 0;
   #lineCount = 0;
@@ -25,7 +25,7 @@ export class ReadBack {
     this.#lineCount += 1;
     this.#lastLineMs = timeMs;
     for (const value of values) {
-      if (this.values.has(value)) this.duplicates += 1;
+      if (this.values.has(value)) this.duplicateCount += 1;
       else if (this.#acknowledgedValues.has(value)) this.#acknowledgedReadCount += 1;
       this.values.add(value);
     }

@@ -29,11 +29,11 @@ export class RunningClient {
   /** The pod as it was last read from the API. */
   pod: Pod;
   /** When the client got SIGTERM, or was found to have exited. */
-  endMs: number | undefined;
+  endedAtMs: number | undefined;
   readonly #session: Session;
   readonly #spec: ClientSpec;
   readonly #unfollow = new AbortController();
-  #following: Promise<void> | undefined;
+  #logFollower: Promise<void> | undefined;
 
   constructor(session: Session, spec: ClientSpec, node: string) {
     const runId = session.host.world.clock.nowMs().toFixed(0);
@@ -69,25 +69,25 @@ export class RunningClient {
       return hasStarted() || hasFinished(this.pod) ? undefined : `the client: ${podState(this.pod)}`;
     });
     if (!hasStarted()) throw new UsageError(`the client did not start: ${podState(this.pod)}`);
-    const exit = this.#containerState?.terminated;
-    if (exit?.reason === 'StartError')
+    const termination = this.#containerState?.terminated;
+    if (termination?.reason === 'StartError')
       throw new UsageError(
-        `the client did not start: ${redactOutput(exit.message ?? '', { pod: this.pod })}`,
+        `the client did not start: ${redactOutput(termination.message ?? '', { pod: this.pod })}`,
       );
-    this.#following = this.#follow();
+    this.#logFollower = this.#followLog();
   }
 
   /**
    * Returns why the client has not become healthy since `sinceMs`. Returns undefined if it is healthy.
    * Rejects with TestFailure if the client has exited or its log is invalid.
    */
-  async healthObstacle(sinceMs: number): Promise<string | undefined> {
+  async whyUnhealthy(sinceMs: number): Promise<string | undefined> {
     await this.#refresh();
     const nowMs = this.#session.host.world.clock.nowMs();
     const { defect, operations } = this.log;
-    const exit = this.#containerState?.terminated;
-    if (exit !== undefined)
-      throw new TestFailure(`the client exited with code ${exit.exitCode} before the test was over`);
+    const termination = this.#containerState?.terminated;
+    if (termination !== undefined)
+      throw new TestFailure(`the client exited with code ${termination.exitCode} before the test was over`);
     if (defect !== undefined) throw new TestFailure(defect);
     if (!this.#spec.printsOperations)
       return isReady(this.pod) && nowMs - sinceMs >= healthyMs ? undefined : "the client's pod is not ready";
@@ -107,7 +107,7 @@ export class RunningClient {
   async stop(): Promise<void> {
     const { clock } = this.#session.host.world;
     const { runsForMs } = this.#spec;
-    this.endMs = clock.nowMs();
+    this.endedAtMs = clock.nowMs();
     const wasRunning = this.#containerState?.terminated === undefined;
     const isOverdue = runsForMs !== undefined && (await this.#awaitExit(runsForMs)) !== undefined;
     const isSignalled = wasRunning && (runsForMs === undefined || isOverdue);
@@ -115,8 +115,8 @@ export class RunningClient {
     await this.#finishLog();
     if (runsForMs !== undefined) {
       // The API rounds the time of the exit down to a second.
-      const exitedMs = Date.parse(this.#containerState?.terminated?.finishedAt ?? '') || clock.nowMs();
-      this.endMs = Math.max(this.endMs, this.log.firstReadMs ?? exitedMs);
+      const exitedAtMs = Date.parse(this.#containerState?.terminated?.finishedAt ?? '') || clock.nowMs();
+      this.endedAtMs = Math.max(this.endedAtMs, this.log.firstReadAtMs ?? exitedAtMs);
     }
     const exitCode = this.#containerState?.terminated?.exitCode;
     // The client may have been killed during its read, and the unread values would count as lost.
@@ -133,7 +133,7 @@ export class RunningClient {
 
   async remove(): Promise<void> {
     this.#unfollow.abort();
-    await this.#following;
+    await this.#logFollower;
     await retryWhileUnavailable(uninterruptible(this.#session), async () => {
       await this.#pods.delete(this.pod.metadata, { gracePeriodSeconds: 0 }).catch(ignoreNotFound);
       await this.#session.api.for(configMapKind).delete(this.pod.metadata).catch(ignoreNotFound);
@@ -145,20 +145,20 @@ export class RunningClient {
    * log.
    */
   async #terminate(): Promise<void> {
-    const expire = { spec: { activeDeadlineSeconds: 1 } };
+    const deadlinePatch = { spec: { activeDeadlineSeconds: 1 } };
     await retryWhileUnavailable(this.#session, () =>
-      this.#pods.patch(this.pod.metadata, 'merge', expire).catch(ignoreNotFound),
+      this.#pods.patch(this.pod.metadata, 'merge', deadlinePatch).catch(ignoreNotFound),
     );
     const obstacle = await this.#awaitExit((this.pod.spec?.terminationGracePeriodSeconds ?? 0) * 1_000);
     if (obstacle !== undefined) throw new TestFailure(obstacle);
   }
 
   #awaitExit(expectedMs: number): Promise<string | undefined> {
-    const findObstacle = async () => {
+    const checkExited = async () => {
       await this.#refresh();
       return this.#containerState?.terminated === undefined ? 'the client has not exited' : undefined;
     };
-    return pollUntilClear(this.#session, findObstacle, expectedMs + this.#session.test.timeoutMs);
+    return pollUntilClear(this.#session, checkExited, expectedMs + this.#session.test.timeoutMs);
   }
 
   async #refresh(): Promise<void> {
@@ -169,7 +169,7 @@ export class RunningClient {
     this.pod = pod;
   }
 
-  async #follow(): Promise<void> {
+  async #followLog(): Promise<void> {
     const { signal } = this.#unfollow;
     while (!signal.aborted && !this.log.isFull) {
       try {
@@ -184,7 +184,7 @@ export class RunningClient {
 
   async #finishLog(): Promise<void> {
     this.#unfollow.abort();
-    await this.#following;
+    await this.#logFollower;
     const obstacle = await pollUntilClear(this.#session, () =>
       this.#readLog({ follow: false, signal: this.#session.signal }),
     );

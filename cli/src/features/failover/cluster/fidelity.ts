@@ -47,7 +47,7 @@ export function hasShortTolerations({ spec }: Pod): boolean {
 }
 
 /** Returns the report's note about what can make a result better than on Kubernetes. */
-export function differencesNote(components: readonly Component[], { containers = false }): string {
+export function describeDifferences(components: readonly Component[], { containers = false }): string {
   const runningComponents = withStrictSetting(components).filter(({ state }) => state === 'running');
   const isStrict = runningComponents.length > 0 && runningComponents.every(({ strict }) => strict);
   const isUserspace = components.some(({ proxyMode }) => proxyMode === 'userspace');

@@ -48,7 +48,7 @@ export function planNodes(
   const nodeCount = Math.max(nodesMin, candidates.findLastIndex((node) => node.groups.length > 0) + 1);
   const capacity = capacityFor(groups, machine);
   return candidates.slice(0, nodeCount).map((node, index) => {
-    for (const [key, value] of domainsOf(groups, index)) tryLabels(node, { [key]: value }, node.groups);
+    for (const [key, value] of topologyLabelsOf(groups, index)) tryLabels(node, { [key]: value }, node.groups);
     return { labels: node.labels, ...capacity };
   });
 }
@@ -105,7 +105,7 @@ function isEligible(node: Node, spec: PodSpec): boolean {
  * Returns the topology labels, such as the zone, of the node at `index`. Each node gets a different value,
  * unless the key is required only by pod affinity.
  */
-function domainsOf(groups: readonly PodGroup[], index: number): Map<string, string> {
+function topologyLabelsOf(groups: readonly PodGroup[], index: number): Map<string, string> {
   const keys = groups.map(({ spec }) => topologyKeysOf(spec));
   const domains = new Map<string, string>();
   for (const use of ['preferred', 'together', 'apart'] as const) {

@@ -14,14 +14,14 @@ const filterRuleset = (rule: string): string =>
   `table inet check {\nchain forward {\ntype filter hook forward priority 0;\n${rule}\n}\n}\n`;
 
 /** A sample of the nftables rules that need each kernel feature. */
-const features = {
+const featureRulesets = {
   CONFIG_NF_TABLES_INET: filterRuleset('counter drop'),
   CONFIG_NFT_CT: filterRuleset('ct direction original drop'),
   CONFIG_NFT_NUMGEN: filterRuleset('numgen random mod 2 == 0 drop'),
   CONFIG_NFT_REJECT_INET: filterRuleset('meta l4proto tcp reject with tcp reset'),
   CONFIG_NFT_FWD_NETDEV: 'table netdev check {\nchain deliver {\nfwd to lo\n}\n}\n',
 };
-type Feature = keyof typeof features;
+type Feature = keyof typeof featureRulesets;
 
 const podNetworkFaults = ['podPartition', 'podDelay', 'podLink'];
 
@@ -78,7 +78,7 @@ export async function requireMachine(
   await requirePrograms(host, [...new Set(nftUsers)]);
   const problems: string[] = [];
   for (const feature of new Set(needs.map((need) => need.feature))) {
-    const support = await tryRules(host.world, features[feature]);
+    const support = await tryRules(host.world, featureRulesets[feature]);
     const faults = new Set(needs.filter((need) => need.feature === feature).map(({ fault }) => fault));
     if (support.is === 'rejected')
       problems.push(`${feature} for ${[...faults].join(', ')} (${support.reason})`);
@@ -88,21 +88,21 @@ export async function requireMachine(
 }
 
 async function requirePrograms({ world, uid }: Host, nftUsers: readonly string[]): Promise<void> {
-  const has = async (program: string) => (await findProgram(world, program)) !== undefined;
+  const isInstalled = async (program: string) => (await findProgram(world, program)) !== undefined;
   const missingPrograms: string[] = [];
   const packages: string[] = [];
   const packageByProgram = { ...neededPackages, ...(nftUsers.length > 0 && { nft: 'nftables' }) };
   for (const [program, name] of Object.entries(packageByProgram)) {
-    if (await has(program)) continue;
+    if (await isInstalled(program)) continue;
     missingPrograms.push(`${program} (for ${program === 'nft' ? nftUsers.join(', ') : 'containers'})`);
     packages.push(name);
   }
   if (missingPrograms.length === 0) return;
   // Also suggests the optional uidmap and slirp4netns, so that the user does not have to install packages
   // twice.
-  if (uid !== 0 && !(await has('newuidmap'))) packages.push('uidmap');
-  if (uid !== 0 && !(await has('slirp4netns')) && !(await has('pasta'))) packages.push('slirp4netns');
-  const installed = await Promise.all(installers.map(({ program }) => has(program)));
+  if (uid !== 0 && !(await isInstalled('newuidmap'))) packages.push('uidmap');
+  if (uid !== 0 && !(await isInstalled('slirp4netns')) && !(await isInstalled('pasta'))) packages.push('slirp4netns');
+  const installed = await Promise.all(installers.map(({ program }) => isInstalled(program)));
   const installer = installers[installed.indexOf(true)];
   const packageList = [...new Set(packages.map((name) => installer?.packages[name] ?? name))].join(' ');
   const advice = installer
@@ -116,23 +116,23 @@ function kernelRequirementsOf(testCase: TestCase): KernelRequirement[] {
     return [{ fault: testCase.name, feature: 'CONFIG_NF_TABLES_INET' }];
   if (testCase.name !== 'steps') return [];
   return testCase.scenario.steps.flatMap((step) =>
-    step.do === 'fault' ? featuresOf(step.fault).map((feature) => ({ fault: step.fault.kind, feature })) : [],
+    step.do === 'fault' ? requiredFeatures(step.fault).map((feature) => ({ fault: step.fault.kind, feature })) : [],
   );
 }
 
-function featuresOf(fault: Fault): Feature[] {
-  const has = (field: string) => Boolean(valueAt(fault, field));
+function requiredFeatures(fault: Fault): Feature[] {
+  const hasField = (field: string) => Boolean(valueAt(fault, field));
   const isBetweenPods = podNetworkFaults.includes(fault.kind);
   const isolatesNodes =
-    ['powerOff', 'isolate'].includes(fault.kind) || (fault.kind === 'partition' && has('wholeNode'));
+    ['powerOff', 'isolate'].includes(fault.kind) || (fault.kind === 'partition' && hasField('wholeNode'));
   if (!isBetweenPods) return isolatesNodes ? ['CONFIG_NF_TABLES_INET'] : [];
   const lossRate = Number(valueAt(fault, 'lossRate') ?? 0);
   const uses: [Feature, boolean][] = [
     ['CONFIG_NF_TABLES_INET', true],
-    ['CONFIG_NFT_CT', fault.kind === 'podPartition' && has('oneWay')],
+    ['CONFIG_NFT_CT', fault.kind === 'podPartition' && hasField('oneWay')],
     ['CONFIG_NFT_NUMGEN', lossRate > 0 && lossRate < 1],
-    ['CONFIG_NFT_REJECT_INET', has('reset')],
-    ['CONFIG_NFT_FWD_NETDEV', ['delayMs', 'jitterMs', 'bandwidthBytesPerSecond'].some(has)],
+    ['CONFIG_NFT_REJECT_INET', hasField('reset')],
+    ['CONFIG_NFT_FWD_NETDEV', ['delayMs', 'jitterMs', 'bandwidthBytesPerSecond'].some(hasField)],
   ];
   return uses.flatMap(([feature, isUsed]) => (isUsed ? feature : []));
 }

@@ -14,7 +14,7 @@ import {
   uninterruptible,
 } from '../session.js';
 import { excludeClientNode, hideFromTopology } from './client-node.js';
-import { differencesNote, hasShortTolerations, requireStrict } from './fidelity.js';
+import { describeDifferences, hasShortTolerations, requireStrict } from './fidelity.js';
 import { isStorageClass, planStorage } from './storage-plan.js';
 
 const storageClassKind = knownKind('storage.k8s.io', 'v1', 'StorageClass');
@@ -60,7 +60,7 @@ export class ClusterSetup {
       : `${kubelab} down && ${kubelab} up --strict --detach`;
     const supervisor = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
     let components: readonly ComponentStatus[] = [];
-    const findObstacle = async () => {
+    const checkStrict = async () => {
       try {
         ({ components } = await supervisor.status());
       } catch (error) {
@@ -69,7 +69,7 @@ export class ClusterSetup {
       }
       return test.isStrict ? requireStrict(components, restart) : undefined;
     };
-    const obstacle = await pollUntilClear(this.#session, findObstacle, statusTimeoutMs).finally(() =>
+    const obstacle = await pollUntilClear(this.#session, checkStrict, statusTimeoutMs).finally(() =>
       supervisor.close(),
     );
     if (obstacle !== undefined)
@@ -79,7 +79,7 @@ export class ClusterSetup {
     if (test.isStrict && !this.#options.isTemporary) await this.#warnOfOldPods();
     const command = this.#options.command.replace(' --timings kubelab', '');
     const advice = `For Kubernetes' behaviour and the strict rules, run: ${command} --strict`;
-    return [differencesNote(components, cluster), ...(test.isStrict ? [] : [advice])];
+    return [describeDifferences(components, cluster), ...(test.isStrict ? [] : [advice])];
   }
 
   /** Returns the objects to install. In an existing cluster, call restore() even if this rejects. */
@@ -98,7 +98,7 @@ export class ClusterSetup {
    * Rethrows an installation error with a hint about missing StorageClasses, which the scheduler's messages
    * do not mention.
    */
-  explain(error: unknown): never {
+  rethrowWithHint(error: unknown): never {
     if (this.#missingClasses === undefined || !(error instanceof UsageError)) throw error;
     throw new UsageError(`${error.message.replace(/\.$/, '')}. ${this.#missingClasses}`);
   }
@@ -126,22 +126,22 @@ export class ClusterSetup {
   async #provideClasses(): Promise<void> {
     const { host, dataDirectory, api, test, progress, warn } = this.#session;
     const { containers } = (await clusterOf(host, dataDirectory)).cluster;
-    const existing: KubeObject[] = [];
+    const existingObjects: KubeObject[] = [];
     for (const kind of storageKinds) {
       await retryWhileUnavailable(this.#session, async () => {
         const { items } = await api.for(kind).list();
         const type = { apiVersion: [kind.group, kind.version].filter(Boolean).join('/'), kind: kind.kind };
-        existing.push(
+        existingObjects.push(
           ...items.filter(({ spec }) => !valueAt(spec, 'claimRef')).map((item) => ({ ...item, ...type })),
         );
       });
     }
-    const { classes, missingClasses, shared } = planStorage(test, existing, !containers);
+    const { classes, missingClasses, shared } = planStorage(test, existingObjects, !containers);
     for (const storageClass of classes) {
       const { name } = storageClass.metadata;
       this.#replaced.set(
         name,
-        existing.filter(isStorageClass).find(({ metadata }) => metadata.name === name),
+        existingObjects.filter(isStorageClass).find(({ metadata }) => metadata.name === name),
       );
       await retryWhileUnavailable(this.#session, () => this.#replaceClass(name, storageClass));
       progress(`created StorageClass ${name} with the provisioner ${storageClass.provisioner}`);

@@ -36,23 +36,23 @@ export const isStorageClass = (object: KubeObject): object is KubeObject & Stora
 
 /**
  * Decides which StorageClasses a failover test creates in place of the application's production classes.
- * `existing` has the cluster's StorageClasses, CSIDrivers and unclaimed PersistentVolumes.
+ * `existingObjects` has the cluster's StorageClasses, CSIDrivers and unclaimed PersistentVolumes.
  */
 export function planStorage(
   { objects, isStrict, storage }: Pick<FailoverTest, 'objects' | 'isStrict' | 'storage'>,
-  existing: readonly KubeObject[],
+  existingObjects: readonly KubeObject[],
   nodesShareFiles: boolean,
 ): StoragePlan {
-  const allObjects = [...objects, ...existing];
-  const defined = objects.filter(isStorageClass);
-  const definedDefault = defined.find(({ metadata }) => metadata.annotations?.[defaultAnnotation] === 'true');
-  const defaultName = definedDefault?.metadata.name ?? defaultClass;
+  const allObjects = [...objects, ...existingObjects];
+  const manifestClasses = objects.filter(isStorageClass);
+  const manifestDefault = manifestClasses.find(({ metadata }) => metadata.annotations?.[defaultAnnotation] === 'true');
+  const defaultName = manifestDefault?.metadata.name ?? defaultClass;
   const claims = objects.flatMap(pvcRequestsOf);
   const typeByClass = new Map(Object.entries(storage?.classes ?? {}));
   if (storage?.default !== undefined) typeByClass.set(defaultName, storage.default);
   const classNames = new Set([
     ...claims.map(({ className }) => className ?? defaultName),
-    ...defined.map(({ metadata }) => metadata.name),
+    ...manifestClasses.map(({ metadata }) => metadata.name),
     // An operator may create PVCs.
     ...(objects.some((object) => builtInKind(object) === undefined) ? [defaultName] : []),
   ]);
@@ -61,14 +61,14 @@ export function planStorage(
   for (const name of classNames) {
     if (name === '' || typeByClass.has(name) || hasStaticVolume(name, allObjects)) continue;
     const hasThisName = ({ metadata }: KubeObject) => metadata.name === name;
-    const definition = defined.find(hasThisName);
-    const exists = existing.filter(isStorageClass).some(hasThisName);
+    const definition = manifestClasses.find(hasThisName);
+    const existsInCluster = existingObjects.filter(isStorageClass).some(hasThisName);
     if (!isStrict) {
-      if (definition === undefined && !exists && name !== defaultClass) missingClasses.push(name);
+      if (definition === undefined && !existsInCluster && name !== defaultClass) missingClasses.push(name);
       continue;
     }
     // `standard` is node-local in kubelab, but a disk in the clouds that use this name.
-    if (definition ? canProvision(definition, allObjects) : exists && name !== 'standard') continue;
+    if (definition ? canProvision(definition, allObjects) : existsInCluster && name !== 'standard') continue;
     const isShared = claims.some((claim) => claim.isShared && (claim.className ?? defaultName) === name);
     if (isShared) shared.push(name);
     typeByClass.set(

@@ -7,13 +7,13 @@ import { isFailure } from '../rules/judge.js';
 import type { Cause } from './contract.js';
 import { type Attempt, type Finding, type Row, rowOf } from './row.js';
 import { detectBlockedDrain, detectBlockedReplacement, detectBlockedRollout } from './rules/blocked.js';
-import { detectApiDependency, hungClient, persistentErrors } from './rules/callers.js';
-import { exitingContainer, killingProbe, stuckContainer } from './rules/containers.js';
+import { detectApiDependency, detectHungClient, persistentErrors } from './rules/callers.js';
+import { detectExitingContainer, killingProbe, stuckContainer } from './rules/containers.js';
 import { detectAppliedFailedWrites, lostWrites } from './rules/data.js';
 import { partialOutage, totalOutage, unreadyBystanders } from './rules/outages.js';
 import { downgradeTimeoutFindings, overloadedMachine, unlessOverloaded } from './rules/overload.js';
-import { frozenEndpoint, prematureEndpoint, unreadyEndpoint } from './rules/readiness.js';
-import { detectAbruptShutdown, earlySidecar, lingeringConnections } from './rules/shutdown.js';
+import { detectFrozenEndpoint, prematureEndpoint, unreadyEndpoint } from './rules/readiness.js';
+import { detectAbruptShutdown, detectEarlySidecar, lingeringConnections } from './rules/shutdown.js';
 import { dependenciesOf } from './timeline.js';
 
 type Rule = (row: Row) => Finding[];
@@ -30,16 +30,16 @@ const causeRules: readonly Rule[] = [
   lostWrites,
   detectAppliedFailedWrites,
   perWorkload(detectBlockedDrain, detectBlockedRollout, detectBlockedReplacement),
-  perWorkload(killingProbe, exitingContainer, stuckContainer),
+  perWorkload(killingProbe, detectExitingContainer, stuckContainer),
   perWorkload(unreadyBystanders),
   perWorkload(totalOutage),
   perWorkload(unreadyEndpoint),
-  hungClient,
-  perWorkload(frozenEndpoint),
+  detectHungClient,
+  perWorkload(detectFrozenEndpoint),
   unlessOverloaded(perWorkload(detectAbruptShutdown, prematureEndpoint)),
   unlessOverloaded(perWorkload(partialOutage)),
   overloadedMachine,
-  perWorkload(earlySidecar),
+  perWorkload(detectEarlySidecar),
   perWorkload(persistentErrors),
   perWorkload(lingeringConnections),
   detectApiDependency,
@@ -55,20 +55,20 @@ export function diagnose(result: CaseResult, lines: readonly string[], evidence:
   let row = fullRow;
   for (const rule of causeRules) {
     const candidates = rule(row)
-      .filter(({ explains }) => explains?.length !== 0)
-      .sort((a, b) => (b.explains?.length ?? 0) - (a.explains?.length ?? 0));
+      .filter(({ explainedSymptoms }) => explainedSymptoms?.length !== 0)
+      .sort((a, b) => (b.explainedSymptoms?.length ?? 0) - (a.explainedSymptoms?.length ?? 0));
     const ruleFindings = weigh(row, mergeRepeated(candidates));
-    const explained = new Set(ruleFindings.flatMap(({ explains = [] }) => explains));
+    const resolvedSymptoms = new Set(ruleFindings.flatMap(({ explainedSymptoms = [] }) => explainedSymptoms));
     findings.push(...ruleFindings);
-    row = { ...row, symptoms: row.symptoms.filter((symptom) => !explained.has(symptom)) };
+    row = { ...row, symptoms: row.symptoms.filter((symptom) => !resolvedSymptoms.has(symptom)) };
   }
   if (findings.length === 0 || row.symptoms.length > fullRow.symptoms.length / 2)
     findings.push(fallbackFinding(row));
   return downgradeTimeoutFindings(mergeRepeated(findings)).map(
-    ({ explains = [], workload, symptom, changes = [], ...finding }) => ({
+    ({ explainedSymptoms = [], workload, symptom, changes = [], ...finding }) => ({
       ...finding,
       workload: workload && { kind: workload.kind, namespace: workload.namespace, name: workload.name },
-      symptom: symptom ?? describeSymptom(fullRow, explains),
+      symptom: symptom ?? describeSymptom(fullRow, explainedSymptoms),
       changes,
     }),
   );
@@ -87,8 +87,8 @@ function mergeRepeated(findings: readonly Finding[]): Finding[] {
   for (const finding of findings) {
     const earlierFinding = merged.get(causeKey(finding)) ?? finding;
     const bestFinding = earlierFinding.certainty !== 'observed' && finding.certainty === 'observed' ? finding : earlierFinding;
-    const explains = [...new Set([...(earlierFinding.explains ?? []), ...(finding.explains ?? [])])];
-    merged.set(causeKey(finding), { ...bestFinding, explains });
+    const explainedSymptoms = [...new Set([...(earlierFinding.explainedSymptoms ?? []), ...(finding.explainedSymptoms ?? [])])];
+    merged.set(causeKey(finding), { ...bestFinding, explainedSymptoms });
   }
   return [...merged.values()];
 }
@@ -104,7 +104,7 @@ function weigh(row: Row, findings: readonly Finding[]): Finding[] {
       (item) => item === caller && dependenciesOf(row, item).some((other) => other === callee),
     );
   return findings.flatMap((finding): Finding[] => {
-    const { explains = [], certainty, workload } = finding;
+    const { explainedSymptoms = [], certainty, workload } = finding;
     const competingFindings = findings.filter((other) =>
       other.certainty === 'observed'
         ? certainty === 'likely' || other.workload !== workload
@@ -113,9 +113,9 @@ function weigh(row: Row, findings: readonly Finding[]): Finding[] {
           dependsOn(finding, other) &&
           !dependsOn(other, finding),
     );
-    const shared = new Set(competingFindings.flatMap((other) => other.explains ?? []));
+    const shared = new Set(competingFindings.flatMap((other) => other.explainedSymptoms ?? []));
     // A finding stays unchanged unless competing findings explain more than 80% of its errors.
-    if (explains.filter((symptom) => shared.has(symptom)).length <= 0.8 * explains.length) return [finding];
+    if (explainedSymptoms.filter((symptom) => shared.has(symptom)).length <= 0.8 * explainedSymptoms.length) return [finding];
     return certainty === 'observed' ? [{ ...finding, certainty: 'likely' }] : [];
   });
 }
@@ -138,7 +138,7 @@ function fallbackFinding({ result, symptoms, services, why, gaps, overload }: Ro
   return {
     id: isUndecided ? 'undecided' : 'unknown',
     certainty: 'unknown',
-    explains: symptoms,
+    explainedSymptoms: symptoms,
     evidence: [opening, ...contextSentences].join(' '),
     advice: isUndecided
       ? 'Remove that obstacle, and rerun the row.'

@@ -9,7 +9,7 @@ import { dependenciesOf, servicesOf } from './timeline.js';
 export const hostnameKey = 'kubernetes.io/hostname';
 /** The suggested preStop sleep, which is long enough for every kube-proxy to remove the endpoint. */
 const shutdownDelaySeconds = 5;
-const exitSeconds = 10;
+const exitAllowanceSeconds = 10;
 
 export type Remedy = Pick<Cause, 'advice' | 'changes'>;
 
@@ -45,10 +45,10 @@ export function delayShutdown(row: Row, workload: WorkloadRecord, hasHookFailed:
     advice.push(`${currentSleepSeconds === 0 ? 'Add' : 'Use'} a preStop sleep of ${sleepSeconds} s.`);
     changes.push(containerChange(workload, container, { lifecycle: { preStop } }));
   }
-  if (graceSeconds(workload) < sleepSeconds + exitSeconds) {
-    const grace = Math.max(30, sleepSeconds + exitSeconds);
-    advice.push(`Raise terminationGracePeriodSeconds, which includes the hook, to ${grace}.`);
-    changes.push(podChange(workload, { terminationGracePeriodSeconds: grace }));
+  if (graceSeconds(workload) < sleepSeconds + exitAllowanceSeconds) {
+    const newGraceSeconds = Math.max(30, sleepSeconds + exitAllowanceSeconds);
+    advice.push(`Raise terminationGracePeriodSeconds, which includes the hook, to ${newGraceSeconds}.`);
+    changes.push(podChange(workload, { terminationGracePeriodSeconds: newGraceSeconds }));
   }
   return { advice: [...advice, 'On SIGTERM, finish open requests before exiting.'].join(' '), changes };
 }

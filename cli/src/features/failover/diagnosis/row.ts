@@ -1,7 +1,7 @@
 /** The input (`Row`) and output (`Finding`) of the rules that diagnose why a failover test case failed. */
 
 import { ClientLog } from '../client/log.js';
-import { gapsOf, healthyMs, stallMs } from '../client/metrics.js';
+import { findGaps, healthyMs, stallMs } from '../client/metrics.js';
 import type { CaseResult, FaultPeriod, Period, RuleName } from '../contract.js';
 import type { Evidence } from '../evidence/contract.js';
 import { isFailure } from '../rules/judge.js';
@@ -34,7 +34,7 @@ export interface Finding
    * The symptoms that the cause explains. Absent if the cause fails the row even without client errors. If
    * the list is empty, the finding is dropped.
    */
-  readonly explains?: readonly Attempt[] | undefined;
+  readonly explainedSymptoms?: readonly Attempt[] | undefined;
 }
 
 export function rowOf(result: CaseResult, lines: readonly string[], evidence: Evidence): Row {
@@ -54,18 +54,18 @@ export function rowOf(result: CaseResult, lines: readonly string[], evidence: Ev
 }
 
 function attemptsOf({ operations }: ClientLog, endMs: number): Attempt[] {
-  const finished = operations.map(({ timeMs, outcome, latencyMs, message }, index): Attempt => {
+  const finishedAttempts = operations.map(({ timeMs, outcome, latencyMs, message }, index): Attempt => {
     // A client that reports no latency is assumed to run one operation at a time.
     const fromMs = latencyMs === undefined ? (operations[index - 1]?.timeMs ?? timeMs) : timeMs - latencyMs;
-    return { fromMs, toMs: timeMs, result: outcome === 'ok' ? 'ok' : errorClass(message), message };
+    return { fromMs, toMs: timeMs, result: outcome === 'ok' ? 'ok' : classifyError(message), message };
   });
-  const stalls = gapsOf(operations, endMs)
-    .filter(({ fromMs, toMs, firstErrorMs }) => firstErrorMs === undefined && toMs - fromMs > stallMs)
+  const stalls = findGaps(operations, endMs)
+    .filter(({ fromMs, toMs, firstErrorAtMs }) => firstErrorAtMs === undefined && toMs - fromMs > stallMs)
     .map(({ fromMs, toMs }): Attempt => ({ fromMs, toMs, result: 'stall', message: '' }));
-  return [...finished, ...stalls].sort((a, b) => a.fromMs - b.fromMs);
+  return [...finishedAttempts, ...stalls].sort((a, b) => a.fromMs - b.fromMs);
 }
 
-function errorClass(message: string): Attempt['result'] {
+function classifyError(message: string): Attempt['result'] {
   if (/refused/i.test(message)) return 'refused';
   return /timed? ?out|deadline/i.test(message) ? 'timeout' : 'error';
 }

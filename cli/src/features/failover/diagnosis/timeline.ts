@@ -117,12 +117,12 @@ export function outagesOf(row: Row, workload: WorkloadRecord): Period[] {
 /** Whether something is known to call the workload, or it was the only workload that the faults targeted. */
 export function isInUse(row: Row, workload: WorkloadRecord): boolean {
   const podKeys = podsOf(row, workload).map(({ key }) => key);
-  const hit = row.result.faults.flatMap(({ pods = [] }) => pods);
+  const targetedPods = row.result.faults.flatMap(({ pods = [] }) => pods);
   return (
     servicesOf(row, workload).some(
       ({ isEntry, callers }) => isEntry || callers.some((key) => !podKeys.includes(key)),
     ) ||
-    (hit.length > 0 && hit.every((key) => podKeys.includes(key)))
+    (targetedPods.length > 0 && targetedPods.every((key) => podKeys.includes(key)))
   );
 }
 

@@ -124,8 +124,8 @@ async function readServices(
     pods.map(({ pod }) => pod.spec?.containers),
     test.objects.filter(({ kind }) => kind === 'ConfigMap'),
   ]);
-  const [entry, entryNamespace = test.namespace] = test.client?.service?.split(':')[0]?.split('.') ?? [];
-  const entries = (await evidence.list('Ingress', namespace)).flatMap(backendsOf).map(({ name }) => name);
+  const [entryService, entryNamespace = test.namespace] = test.client?.service?.split(':')[0]?.split('.') ?? [];
+  const ingressBackends = (await evidence.list('Ingress', namespace)).flatMap(backendsOf).map(({ name }) => name);
   return (await evidence.list('Service', namespace)).map((service) => {
     const { metadata, spec } = service;
     const key = keyOf(service);
@@ -137,11 +137,11 @@ async function readServices(
         .map(({ port, targetPort }) => targetPort ?? port),
       isHeadless: spec?.clusterIP === 'None',
       publishesNotReady: spec?.publishNotReadyAddresses === true,
-      isEntry: key === `${entryNamespace}/${entry}` || entries.includes(metadata.name),
+      isEntry: key === `${entryNamespace}/${entryService}` || ingressBackends.includes(metadata.name),
       httpPath:
-        httpPathOf(metadata.name, settings) ??
-        (metadata.name === entry
-          ? httpPathOf('[^/:]+', JSON.stringify(test.client?.template.spec?.containers[0]?.args ?? ''))
+        findHttpPath(metadata.name, settings) ??
+        (metadata.name === entryService
+          ? findHttpPath('[^/:]+', JSON.stringify(test.client?.template.spec?.containers[0]?.args ?? ''))
           : undefined),
       callers: [...new Set(callerServerPairs.flatMap(([caller = '', server]) => (server === key ? caller : [])))],
     };
@@ -152,7 +152,7 @@ async function readServices(
  * Finds a URL of the given host in `text`, and returns its path. Leaves out the query, and ignores long
  * paths, because both may hold a token.
  */
-function httpPathOf(hostPattern: string, text: string): string | undefined {
+function findHttpPath(hostPattern: string, text: string): string | undefined {
   const url = new RegExp(
     String.raw`http://${hostPattern}(?:\.[\w.-]+)?(?::\d+)?((?:/[\w.-]{0,15}){0,4})[\s"'\\?;,]`,
   ).exec(text);

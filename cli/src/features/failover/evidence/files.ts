@@ -1,13 +1,13 @@
 import { columns } from '@kubelab/terminal';
 import type { Evidence, PodChange } from './contract.js';
 
-type Entry = readonly [timeMs: number, object: string, text: string];
+type TimelineEntry = readonly [timeMs: number, object: string, text: string];
 
 /**
  * Renders the evidence of a failed failover test case as files for the report. Returns their contents by file
  * name.
  */
-export function evidenceFiles(evidence: Evidence): Map<string, string> {
+export function renderEvidenceFiles(evidence: Evidence): Map<string, string> {
   const files = new Map<string, readonly string[]>([
     ['evidence.json', [JSON.stringify(evidence)]],
     ['pods.txt', placementLines(evidence)],
@@ -41,17 +41,17 @@ function formatTimeline({ pods, endpoints, nodes, events }: Evidence): readonly 
   const podNamesByUid = new Map(pods.map(({ uid, key }) => [uid, key.split('/')[1]]));
   const entries = [
     ...events.map(
-      (event): Entry => [event.timeMs, event.object, `${event.type} ${event.reason}: ${event.message}`],
+      (event): TimelineEntry => [event.timeMs, event.object, `${event.type} ${event.reason}: ${event.message}`],
     ),
-    ...pods.flatMap(({ uid, changes, removedMs }): Entry[] => [
-      ...changes.map((change): Entry => [change.timeMs, `Pod/${podNamesByUid.get(uid)}`, formatPodState(change)]),
+    ...pods.flatMap(({ uid, changes, removedMs }): TimelineEntry[] => [
+      ...changes.map((change): TimelineEntry => [change.timeMs, `Pod/${podNamesByUid.get(uid)}`, formatPodState(change)]),
       ...(removedMs === undefined ? [] : [[removedMs, `Pod/${podNamesByUid.get(uid)}`, 'deleted'] as const]),
     ]),
-    ...endpoints.map(({ timeMs, service, ready }): Entry => {
+    ...endpoints.map(({ timeMs, service, ready }): TimelineEntry => {
       const podNames = ready.map((uid) => podNamesByUid.get(uid) ?? uid).join(', ');
       return [timeMs, `Service/${service.split('/')[1]}`, `ready pods: ${podNames || 'none'}`];
     }),
-    ...nodes.map(({ timeMs, node, isReady, isCordoned }): Entry => {
+    ...nodes.map(({ timeMs, node, isReady, isCordoned }): TimelineEntry => {
       return [timeMs, `Node/${node}`, `${isReady ? 'Ready' : 'NotReady'}${isCordoned ? ', cordoned' : ''}`];
     }),
   ];

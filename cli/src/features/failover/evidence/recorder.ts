@@ -17,7 +17,7 @@ import { type HistoryClient, withHistory } from '../../../cluster/history-client
 import { isReady } from '../readiness.js';
 import type { Session } from '../session.js';
 import type { EndpointChange, EventRecord, NodeChange, PodChange, SocketChange, Timed } from './contract.js';
-import { eventRecord, podChange, socketChange } from './records.js';
+import { toEventRecord, podChange, socketChange } from './records.js';
 
 /** Beyond these limits, later pods and changes are dropped, and `gaps` says so. */
 const podsMax = 300;
@@ -57,7 +57,7 @@ export class Recorder {
     this.namespaces = [
       ...new Set([namespace, ...objects.flatMap(({ metadata }) => metadata.namespace ?? [])]),
     ];
-    this.#watch<Node>(nodeKind).handle({ changed: (node) => this.#addNode(node) });
+    this.#watch<Node>(nodeKind).addHandlers({ changed: (node) => this.#addNode(node) });
     for (const name of this.namespaces) this.#watchNamespace(name);
     this.#sampling = this.#sampleSockets();
   }
@@ -69,20 +69,20 @@ export class Recorder {
   }
 
   #watchNamespace(namespace: string): void {
-    this.#watch<Pod>(podKind, namespace).handle({
+    this.#watch<Pod>(podKind, namespace).addHandlers({
       changed: (pod) => this.#addPod(pod),
       deleted: (pod) => this.#addPod(pod, this.#nowMs()),
     });
     const slices = this.#watch<EndpointSlice>(endpointSliceKind, namespace);
     const onSlice = (slice: EndpointSlice): void => this.#addEndpoints(slice, slices.list());
-    slices.handle({ changed: onSlice, deleted: onSlice });
+    slices.addHandlers({ changed: onSlice, deleted: onSlice });
     const events = this.#watch<Event>(eventKind, namespace);
-    events.handle({
+    events.addHandlers({
       changed: (event) => {
         // Skips the informer's initial list, which contains the Events of earlier test cases.
         if (!events.synced) return;
         const pod = this.pods.get(event.involvedObject.uid)?.pod;
-        this.#appendIfChanged(this.events, eventRecord(event, pod, this.#nowMs()), undefined);
+        this.#appendIfChanged(this.events, toEventRecord(event, pod, this.#nowMs()), undefined);
       },
     });
   }

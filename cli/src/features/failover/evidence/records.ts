@@ -106,7 +106,7 @@ export function socketChange({ timeMs, listening, flows }: ObservedPod): SocketC
   };
 }
 
-export function eventRecord(event: Event, pod: Pod | undefined, timeMs: number): EventRecord {
+export function toEventRecord(event: Event, pod: Pod | undefined, timeMs: number): EventRecord {
   const { involvedObject, type = '', reason = '', message = '' } = redactMessages(event, { pod });
   return {
     timeMs,

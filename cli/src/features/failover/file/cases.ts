@@ -71,16 +71,16 @@ function casesForFault(
   suite: YamlMap,
 ): Pick<SuiteCase, 'id' | 'workloads'>[] {
   const { workloads, isStrict } = subject;
-  const hasSeveral = workloads.length > 1;
-  if (hasSeveral && !nodeFaults.includes(name) && name !== 'api-outage')
+  const hasSeveralWorkloads = workloads.length > 1;
+  if (hasSeveralWorkloads && !nodeFaults.includes(name) && name !== 'api-outage')
     return workloads.map((workload) => ({
       id: `${name}.${uniqueName(workload, workloads)}`,
       workloads: [workload],
     }));
-  const evictable = workloads.filter(({ kind }) => kind.kind !== 'DaemonSet');
+  const evictableWorkloads = workloads.filter(({ kind }) => kind.kind !== 'DaemonSet');
   const skipsDaemonSets =
-    name === 'drain' && (evictable.length > 0 || (isStrict && !suite.fields.has('faults')));
-  const [first, ...others] = skipsDaemonSets ? evictable : workloads;
+    name === 'drain' && (evictableWorkloads.length > 0 || (isStrict && !suite.fields.has('faults')));
+  const [first, ...others] = skipsDaemonSets ? evictableWorkloads : workloads;
   return first === undefined ? [] : [{ id: name, workloads: [first, ...others] }];
 }
 
@@ -101,12 +101,12 @@ export function stepsCase(root: YamlMap, file: ScenarioFile, subject: TestSettin
   if (client !== undefined) {
     if (!steps.some(isDisruptive))
       throw fieldError(root, 'steps', 'no step disrupts anything; add a fault, delete, patch or apply');
-    const healedImmediately = steps.find(
+    const instantFault = steps.find(
       (step, index) => isOpenEnded(step) && (steps[index + 1]?.do ?? 'heal') === 'heal',
     );
-    if (healedImmediately !== undefined)
+    if (instantFault !== undefined)
       throw errorAt(
-        healedImmediately,
+        instantFault,
         'this fault would be healed at once; give it a duration, or add a sleep or wait after it',
       );
     const undone = steps.find(

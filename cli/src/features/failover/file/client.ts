@@ -64,8 +64,8 @@ function isServiceHost(objects: readonly KubeObject[], { hostname }: URL): boole
 function probeUrl(map: YamlMap, kind: 'http' | 'tcp'): URL {
   const address = clientFormat.read(map, kind);
   const text = kind === 'tcp' ? `tcp://${address}` : address;
-  const form = kind === 'tcp' ? /^[^/]+:[1-9]\d*$/ : /^https?:\/\//;
-  if (form.test(address) && URL.canParse(text)) return new URL(text);
+  const addressPattern = kind === 'tcp' ? /^[^/]+:[1-9]\d*$/ : /^https?:\/\//;
+  if (addressPattern.test(address) && URL.canParse(text)) return new URL(text);
   throw fieldError(
     map,
     kind,

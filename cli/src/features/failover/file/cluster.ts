@@ -14,7 +14,7 @@ import { fieldError } from './values.js';
  * is enough.
  */
 const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
-const defaultNodes = 3;
+const defaultNodeCount = 3;
 
 /**
  * Converts the `cluster` section of a failover test file into a configuration for `kubelab up --config`.
@@ -47,7 +47,7 @@ export function clusterOf(root: YamlMap, folder: string, isStrict: boolean): Fai
   };
   // cluster/config.ts chooses the nodes of a strict test.
   if (!hasClient || isStrict) return cluster;
-  cluster.nodes ??= defaultNodes;
+  cluster.nodes ??= defaultNodeCount;
   const nodes = typeof cluster.nodes === 'number' ? Array(cluster.nodes).fill({}) : listOf(cluster.nodes);
   // Built-in faults pick their target first, so the client can run on another node. Custom steps may hit any
   // node, so the client needs a dedicated node.

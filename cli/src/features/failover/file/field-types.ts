@@ -39,7 +39,7 @@ export function section<Values>(
   };
 }
 
-export function each<T>(names: readonly string[], value: T): Record<string, T> {
+export function fromKeys<T>(names: readonly string[], value: T): Record<string, T> {
   return Object.fromEntries(names.map((name) => [name, value]));
 }
 

@@ -20,7 +20,7 @@ import {
   count,
   dictionary,
   duration,
-  each,
+  fromKeys,
   exactText,
   type Field,
   flag,
@@ -57,7 +57,7 @@ export const limitsFormat = section(limitFields);
 export const faultLimits = nested('Limits for this fault only.', limitsFormat);
 const expectFormat = section({
   ...limitFields,
-  ...each(suiteFaults, { ...faultLimits, schema: { $ref: '#/definitions/limits' } }),
+  ...fromKeys(suiteFaults, { ...faultLimits, schema: { $ref: '#/definitions/limits' } }),
 });
 
 const commonClientFields = {
@@ -118,9 +118,9 @@ export const clientFormat = section({
 });
 
 /** The parser of `kubelab up --config` checks the unparsed fields. */
-const nodeFormat = section(each(['zone', 'cpu', 'memory', 'labels', 'taints'], unparsed()));
+const nodeFormat = section(fromKeys(['zone', 'cpu', 'memory', 'labels', 'taints'], unparsed()));
 export const clusterFormat = section({
-  ...each(
+  ...fromKeys(
     ['apiVersion', 'kind', 'without', ...scalableKinds.map(({ configField }) => configField), ...optionFields],
     unparsed(),
   ),

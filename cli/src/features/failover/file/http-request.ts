@@ -7,18 +7,18 @@ import { fieldError, stringOf } from './values.js';
 /** The probe receives the request as one command-line argument, which Linux limits to 128 KiB. */
 const requestBytesMax = 64 * 1024;
 /** The characters that header names and values may contain (RFC 9110, sections 5.1 and 5.5). */
-const headerName = /^[-!#$%&'*+.^`|~\w]+$/;
-const headerValue = /^[\t -~\u0080-\u00ff]*$/;
+const headerNamePattern = /^[-!#$%&'*+.^`|~\w]+$/;
+const headerValuePattern = /^[\t -~\u0080-\u00ff]*$/;
 
-const header = optional({ type: 'string' }, (node, name) => {
+const headerField = optional({ type: 'string' }, (node, name) => {
   const value = stringOf(node, name);
-  if (headerName.test(name) && headerValue.test(value)) return value;
+  if (headerNamePattern.test(name) && headerValuePattern.test(value)) return value;
   throw errorAt(node, `the header '${name}' has a character that HTTP does not allow`);
 });
 
 export const requestFields = {
   method: text('The HTTP method. Default: GET, or POST if there is a body.'),
-  headers: dictionary('HTTP request headers.', header),
+  headers: dictionary('HTTP request headers.', headerField),
   body: optional(
     {
       type: ['string', 'object', 'array'],

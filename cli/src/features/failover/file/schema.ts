@@ -2,7 +2,7 @@
 import { faultDefinition } from '@kubelab/chaos';
 import { scenarioFields, stepKinds, stepsMax } from '@kubelab/chaos-engine/scenario';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { each, list } from './field-types.js';
+import { fromKeys, list } from './field-types.js';
 import { faultLimits, testFormat } from './format.js';
 
 /**
@@ -23,7 +23,7 @@ function faultSchema(): object {
 export function scenarioSchema(): string {
   const stepSchema = {
     type: 'object',
-    properties: { ...each([...stepKinds, 'as'], {}), fault: faultSchema() },
+    properties: { ...fromKeys([...stepKinds, 'as'], {}), fault: faultSchema() },
     oneOf: stepKinds.map((kind) => ({ required: [kind] })),
   };
   const test = testFormat.schema('A kubelab scenario or failover test.');
@@ -31,7 +31,7 @@ export function scenarioSchema(): string {
     $schema: 'http://json-schema.org/draft-07/schema#',
     ...test,
     properties: {
-      ...each(scenarioFields, {}),
+      ...fromKeys(scenarioFields, {}),
       ...test.properties,
       steps: { ...list('Steps to run instead of the standard suite.', stepSchema).schema, maxItems: stepsMax },
     },

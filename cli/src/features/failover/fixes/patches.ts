@@ -18,7 +18,7 @@ const mergeKeys: Readonly<Record<string, string>> = {
   containers: 'name',
   topologySpreadConstraints: 'topologyKey',
 };
-const handlerNames = ['httpGet', 'tcpSocket'];
+const probeHandlerNames = ['httpGet', 'tcpSocket'];
 const oneLineLengthMax = 60;
 
 function findManifest({ objects, namespace }: Manifests, target: ObjectId): KubeObject | undefined {
@@ -100,8 +100,8 @@ function mergePatches(first: unknown, second: unknown, field: string): unknown {
     return Math.max(first, second);
   if (!isRecord(first) || !isRecord(second)) return second;
   // A probe may have only one handler, so a new handler deletes the earlier one.
-  const replacesHandler = handlerNames.some((name) => second[name]);
-  const replaced = handlerNames.filter((name) => replacesHandler && first[name]).map((name) => [name, null]);
+  const replacesHandler = probeHandlerNames.some((name) => second[name]);
+  const replaced = probeHandlerNames.filter((name) => replacesHandler && first[name]).map((name) => [name, null]);
   const fields = Object.entries(second).map(([name, value]) => [name, mergePatches(first[name], value, name)]);
   return { ...first, ...Object.fromEntries([...replaced, ...fields]) };
 }
@@ -124,14 +124,14 @@ export function patchText({ file, target: { kind, name, namespace }, isNew, obje
   const command = isNew ? 'apply --filename' : `patch ${kind.toLowerCase()} ${name} --patch-file`;
   const isOneLine = (_key: string, value: object): boolean =>
     JSON.stringify(value).length <= oneLineLengthMax;
-  const flag = namespace === 'default' ? '' : ` --namespace ${namespace}`;
+  const namespaceFlag = namespace === 'default' ? '' : ` --namespace ${namespace}`;
   // Without a target, kustomize rejects the patch if the same kustomization sets the namespace.
-  const entry = isNew
+  const kustomizeEntry = isNew
     ? `resources: [${file}]`
     : `patches: [{ path: ${file}, target: { kind: ${kind}, name: ${name} } }]`;
   return [
-    `# kubectl ${command} ${file}${flag}`,
-    `# With kustomize: ${entry}`,
+    `# kubectl ${command} ${file}${namespaceFlag}`,
+    `# With kustomize: ${kustomizeEntry}`,
     readableYaml(object, { isOneLine }),
   ].join('\n');
 }

@@ -19,7 +19,7 @@ export function failureCount(pods: readonly Pod[]): number {
 }
 
 /** Returns the exit code and the last log lines of a failed container, to append to a message. */
-export async function exitDetails(session: Session, pods: readonly Pod[]): Promise<string> {
+export async function describeFailedContainer(session: Session, pods: readonly Pod[]): Promise<string> {
   const createdAtMs = ({ metadata }: Pod): number => Date.parse(metadata.creationTimestamp ?? '');
   for (const pod of pods.toSorted((a, b) => createdAtMs(b) - createdAtMs(a))) {
     const failedContainer = statusesOf(pod).find(exitCodeOf);

@@ -16,7 +16,7 @@ export interface ManifestSource {
 
 export async function detectSource(disk: Disk, path: string): Promise<ManifestSource> {
   if (path === '-') return { type: 'input', path };
-  const entries = await entriesOf(disk, path);
+  const entries = await listFolder(disk, path);
   const [fileNames, folder] = entries === undefined ? [[basename(path)], dirname(path)] : [entries, path];
   if (fileNames.includes('Chart.yaml')) return { type: 'chart', path: folder };
   if (fileNames.some((name) => kustomizationFile.test(name))) return { type: 'kustomization', path: folder };
@@ -25,7 +25,7 @@ export async function detectSource(disk: Disk, path: string): Promise<ManifestSo
 }
 
 /** Returns undefined for a file. */
-export async function entriesOf(disk: Disk, path: string): Promise<string[] | undefined> {
+export async function listFolder(disk: Disk, path: string): Promise<string[] | undefined> {
   try {
     return await disk.list(path);
   } catch (error) {

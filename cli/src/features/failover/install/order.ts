@@ -2,7 +2,7 @@
 import type { KubeObject } from '@kubelab/api';
 import { annotationValues, builtInKind, hooksOf } from '../file/manifests.js';
 
-const firstKinds = ['Namespace', 'CustomResourceDefinition'];
+const firstPhaseKinds = ['Namespace', 'CustomResourceDefinition'];
 /**
  * These kinds are installed before workloads, because they affect a pod only if they exist when the pod is
  * created or starts.
@@ -19,19 +19,19 @@ export type Phases = Readonly<Record<'first' | 'preInstall' | 'main' | 'postInst
  * define.
  */
 export function phasesOf(objects: readonly KubeObject[], namespace: string): Phases {
-  const isInFirstPhase = ({ kind }: KubeObject): boolean => firstKinds.includes(kind);
+  const isInFirstPhase = ({ kind }: KubeObject): boolean => firstPhaseKinds.includes(kind);
   const usedNamespaces = new Set([namespace, ...objects.map(({ metadata }) => metadata.namespace || namespace)]);
   const namespaces = [...usedNamespaces]
     .filter((name) => !objects.some(({ kind, metadata }) => kind === 'Namespace' && metadata.name === name))
     .map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
   const laterObjects = objects.filter((object) => !isInFirstPhase(object)).sort((a, b) => rankOf(a) - rankOf(b));
-  const hooks = (name: string): KubeObject[] =>
+  const hooksForPhase = (name: string): KubeObject[] =>
     laterObjects.filter((object) => hooksOf(object).includes(name)).sort(compareHooks);
   return {
     first: [...namespaces, ...objects.filter(isInFirstPhase)],
-    preInstall: hooks('pre-install'),
+    preInstall: hooksForPhase('pre-install'),
     main: laterObjects.filter((object) => !hooksOf(object).some((name) => /^(pre|post)-install$/.test(name))),
-    postInstall: hooks('post-install'),
+    postInstall: hooksForPhase('post-install'),
   };
 }
 

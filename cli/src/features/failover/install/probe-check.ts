@@ -69,11 +69,11 @@ function adviceFor({ isDerived, objects, workload, client }: FailoverTest, url: 
   if (/^status 40[13]/.test(error))
     return `Choose a public path ${addressAdvice(`${service}/PATH`)}, or ${fieldAdvice('client.headers')}`;
   if (/^status [1-4]/.test(error)) {
-    const [health] = objects
+    const [readinessPath] = objects
       .filter(({ metadata }) => metadata.name === workload?.name)
       .flatMap((object) => containersOf(podTemplateOf(object)))
       .flatMap((container) => valueAt(container, 'readinessProbe', 'httpGet', 'path') ?? []);
-    const fallback = health === undefined ? '' : `. The readiness path ${health} tests less`;
+    const fallback = readinessPath === undefined ? '' : `. The readiness path ${readinessPath} tests less`;
     return `Choose a path that does real work ${addressAdvice(`${service}/PATH`)}${fallback}`;
   }
   if (wrongRequest.test(error))

@@ -21,13 +21,13 @@ export function createRenderer(host: CommandHost, versionFlag?: string): Rendere
       once('-', async () => parseUserFile('standard input', await host.readStdin(), parseObjects)),
     kustomization: (path) => once(path, () => renderKustomization(host, path)),
     renderChart: (chart) => {
-      const toolCall = helmCall(chart, versionFlag ?? chart.kubernetesVersion ?? `1.${oldestVersion.minor}`);
+      const toolCall = buildHelmCall(chart, versionFlag ?? chart.kubernetesVersion ?? `1.${oldestVersion.minor}`);
       return once(JSON.stringify(toolCall), () => renderWith(host, toolCall, chart.path, 'cannot render the chart'));
     },
   };
 }
 
-function helmCall({ release, path, namespace, values, set }: Chart, version: string): ToolCall {
+function buildHelmCall({ release, path, namespace, values, set }: Chart, version: string): ToolCall {
   // Charts test for entries such as policy/v1/PodDisruptionBudget, which Helm knows only from a cluster.
   const kinds = builtInKinds.map((info) => [info.group, info.version, info.kind].filter(Boolean).join('/'));
   // Helm reads the list of files as CSV.

@@ -10,11 +10,11 @@ import { titleOf } from './objects.js';
 
 /** Returns the objects whose kind is neither built in nor defined by the manifests. */
 export function objectsWithoutCrd(objects: readonly KubeObject[]): KubeObject[] {
-  const defined = [faultDefinition, ...objects]
+  const definedKinds = [faultDefinition, ...objects]
     .filter(({ kind }) => kind === 'CustomResourceDefinition')
     .map(({ spec }) => `${valueAt(spec, 'group')}/${valueAt(spec, 'names', 'kind')}`);
   return objects.filter(
-    (object) => builtInKind(object) === undefined && !defined.includes(`${groupOf(object)}/${object.kind}`),
+    (object) => builtInKind(object) === undefined && !definedKinds.includes(`${groupOf(object)}/${object.kind}`),
   );
 }
 

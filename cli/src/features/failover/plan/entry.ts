@@ -28,7 +28,7 @@ export function chooseEntry(
   backends: readonly Backend[],
   flag = '',
 ): EntryPoint {
-  const entries = entriesOf(objects, backends);
+  const entries = listEntryPoints(objects, backends);
   if (entries.length === 0)
     throw new UsageError(
       'the manifests have no Service with a TCP port that selects a Deployment, StatefulSet or DaemonSet; add one, or write a scenario file (docs/tasks/failover.md)',
@@ -64,7 +64,7 @@ export function chooseEntry(
   };
 }
 
-function entriesOf(objects: readonly KubeObject[], backends: readonly Backend[]): EntryPoint[] {
+function listEntryPoints(objects: readonly KubeObject[], backends: readonly Backend[]): EntryPoint[] {
   const routes = ingressRoutes(objects);
   return backends.flatMap((backend) => {
     const { metadata, spec } = backend.service;
@@ -150,9 +150,9 @@ function sharesPods(a: Backend, b: Backend): boolean {
 }
 
 function choiceError(problem: string, entries: readonly EntryPoint[]): UsageError {
-  const hasNamespaces = new Set(entries.map(({ service }) => service.metadata.namespace)).size > 1;
+  const spansNamespaces = new Set(entries.map(({ service }) => service.metadata.namespace)).size > 1;
   const rows = entries.map(({ service: { metadata }, port, workloads }) => [
-    `  --entry ${metadata.name}${hasNamespaces ? `.${metadata.namespace}` : ''}:${port.port}`,
+    `  --entry ${metadata.name}${spansNamespaces ? `.${metadata.namespace}` : ''}:${port.port}`,
     workloads.map(titleOf).join(', '),
   ]);
   return new UsageError([`${problem}; select one:`, ...new Set(columns(rows))].join('\n'), exitCodes.invalid);

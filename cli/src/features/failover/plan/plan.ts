@@ -127,8 +127,8 @@ function isVariant(source: Source, sources: readonly Source[], app: string): boo
     objects
       .filter((object) => isWorkload(object) || object.kind.startsWith('Replica'))
       .map(({ metadata }) => metadata.name);
-  const defined = sources.filter(isTop).flatMap(workloadsOf);
-  return !isTop(source) && workloadsOf(source).some((name) => defined.includes(name));
+  const topLevelNames = sources.filter(isTop).flatMap(workloadsOf);
+  return !isTop(source) && workloadsOf(source).some((name) => topLevelNames.includes(name));
 }
 
 /**

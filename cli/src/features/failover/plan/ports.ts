@@ -36,10 +36,10 @@ export function isAuxiliary({ name }: ServicePort): boolean {
 export function protocolOf({ workloads }: Backend, port: ServicePort): Protocol | undefined {
   const containers = workloads.map(podTemplateOf).flatMap(containersOf);
   const targetPort = port.targetPort ?? port.port;
-  const declared = containers
+  const declaredPort = containers
     .flatMap(({ ports }) => ports ?? [])
     .find(({ name, containerPort }) => name === targetPort || containerPort === targetPort);
-  const aliases = [targetPort, declared?.name, declared?.containerPort];
+  const aliases = [targetPort, declaredPort?.name, declaredPort?.containerPort];
   const probed = containers
     .flatMap(({ readinessProbe, livenessProbe }) => [readinessProbe, livenessProbe])
     .flatMap((probe) => {

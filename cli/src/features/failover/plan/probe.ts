@@ -32,11 +32,11 @@ export function probeFor(entry: EntryPoint, namespace: string): Record<string, u
 function portOf({ service, port, workloads }: EntryPoint): number {
   if (service.spec?.clusterIP !== 'None' || !port.targetPort) return port.port;
   if (typeof port.targetPort === 'number') return port.targetPort;
-  const declared = workloads
+  const containerPorts = workloads
     .map(podTemplateOf)
     .flatMap(containersOf)
     .flatMap(({ ports }) => ports ?? []);
-  return declared.find(({ name }) => name === port.targetPort)?.containerPort ?? port.port;
+  return containerPorts.find(({ name }) => name === port.targetPort)?.containerPort ?? port.port;
 }
 
 /** The path that users request. A health path would succeed without the application's dependencies. */
@@ -79,8 +79,8 @@ export function policiesFor(
       ),
     );
   if (!isIsolated('Egress', namespace, clientLabels)) return policies;
-  const egress = { podSelector: { matchLabels: clientLabels }, policyTypes: ['Egress'], egress: [{}] };
-  return [...policies, policy({ name: 'kubelab-client' }, egress)];
+  const egressSpec = { podSelector: { matchLabels: clientLabels }, policyTypes: ['Egress'], egress: [{}] };
+  return [...policies, policy({ name: 'kubelab-client' }, egressSpec)];
 }
 
 function policy(metadata: NetworkPolicy['metadata'], spec: NetworkPolicy['spec']): NetworkPolicy {

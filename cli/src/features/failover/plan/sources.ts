@@ -5,7 +5,7 @@ import { type Disk, DiskError, parseUserFile, readUserBytes, UserFileError } fro
 import { listOf, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import {
   detectSource,
-  entriesOf,
+  listFolder,
   kustomizationFile,
   type ManifestSource,
   manifestFiles,
@@ -56,7 +56,7 @@ export async function findSources(disk: Disk, path: string): Promise<Sources> {
 async function walk(disk: Disk, root: string): Promise<ManifestSource[]> {
   const foundSources: ManifestSource[] = [];
   const visit = async (path: string, depth: number): Promise<void> => {
-    const entryNames = await entriesOf(disk, path).catch(ifInaccessible);
+    const entryNames = await listFolder(disk, path).catch(ifInaccessible);
     if (entryNames === undefined) return;
     const isReport = entryNames.includes('report.json') && entryNames.includes('junit.xml');
     const isKubelab = entryNames.includes('kubelab.cmd');

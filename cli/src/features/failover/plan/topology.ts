@@ -30,7 +30,7 @@ export function labelsOf(workload: KubeObject): Record<string, string> {
 
 export function findBackends(objects: readonly KubeObject[]): Backend[] {
   const allWorkloads = runningWorkloads(objects);
-  const hosts = new Map(allWorkloads.map((workload) => [workload, mentionedHosts(workload, objects)]));
+  const hostsByWorkload = new Map(allWorkloads.map((workload) => [workload, mentionedHosts(workload, objects)]));
   return ofKind(objects, 'Service').flatMap((service) => {
     const { name, namespace } = service.metadata;
     const matchLabels = service.spec?.selector ?? {};
@@ -38,7 +38,7 @@ export function findBackends(objects: readonly KubeObject[]): Backend[] {
       (workload) =>
         workload.metadata.namespace === namespace && matchesSelector({ matchLabels }, labelsOf(workload)),
     );
-    const callers = allWorkloads.filter((workload) => !workloads.includes(workload) && hosts.get(workload)?.has(name));
+    const callers = allWorkloads.filter((workload) => !workloads.includes(workload) && hostsByWorkload.get(workload)?.has(name));
     return workloads.length > 0 && Object.keys(matchLabels).length > 0
       ? [{ service, workloads, callers }]
       : [];

@@ -26,7 +26,7 @@ interface CauseOccurrence {
 const certaintyOrder: readonly Cause['certainty'][] = ['observed', 'likely', 'unknown'];
 
 /** Groups the rows by cause. Observed causes come first. */
-export function explanationsOf(report: TestReport): Explanation[] {
+export function explainCauses(report: TestReport): Explanation[] {
   const { masked = [], reruns = [] } = report.fixes ?? {};
   const rank = ({ cause }: CauseOccurrence): number => certaintyOrder.indexOf(cause.certainty);
   const occurrences = [...report.cases, ...masked, ...reruns]

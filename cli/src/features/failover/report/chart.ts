@@ -64,7 +64,7 @@ function operationBars(timeline: readonly Bucket[], x: Scale, bucketMs: number):
   });
   return [
     ...bars,
-    ...frame(operationsPanel, {
+    ...drawFrame(operationsPanel, {
       name: 'Operations per second',
       maximum: String(Math.round((most * 1_000) / bucketMs)),
     }),
@@ -73,7 +73,7 @@ function operationBars(timeline: readonly Bucket[], x: Scale, bucketMs: number):
 
 function latencyBars(timeline: readonly Bucket[], x: Scale): Markup[] {
   if (timeline.every(({ latencyMaxMs }) => latencyMaxMs === null))
-    return frame(latencyPanel, { name: 'No latency was reported', maximum: '' });
+    return drawFrame(latencyPanel, { name: 'No latency was reported', maximum: '' });
   const slowestMs = Math.max(1, ...timeline.map(({ latencyMaxMs }) => latencyMaxMs ?? 0));
   const bars = timeline.map((bucket) => {
     const ms = bucket.latencyMaxMs ?? 0;
@@ -85,7 +85,7 @@ function latencyBars(timeline: readonly Bucket[], x: Scale): Markup[] {
   });
   return [
     ...bars,
-    ...frame(latencyPanel, { name: 'Slowest successful operation', maximum: humanDuration(slowestMs) }),
+    ...drawFrame(latencyPanel, { name: 'Slowest successful operation', maximum: humanDuration(slowestMs) }),
   ];
 }
 
@@ -107,7 +107,7 @@ function drawBar(
   return element('rect', { class: `chart-${name}`, ...box }, element('title', {}, title));
 }
 
-function frame(
+function drawFrame(
   { base, height }: typeof latencyPanel,
   { name, maximum }: Record<'name' | 'maximum', string>,
 ): Markup[] {

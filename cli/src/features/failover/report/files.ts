@@ -1,6 +1,6 @@
 import type { TestReport } from '../contract.js';
 import type { EvidenceArchive } from '../evidence/archive.js';
-import { evidenceFiles } from '../evidence/files.js';
+import { renderEvidenceFiles } from '../evidence/files.js';
 import { patchText } from '../fixes/patches.js';
 import { htmlReport } from './html.js';
 import { junitReport } from './junit.js';
@@ -23,7 +23,7 @@ export function reportFiles(report: TestReport, { logs, evidence }: Attachments)
   for (const patch of report.fixes?.patches ?? []) files.set(patch.file, patchText(patch));
   for (const [id, lines] of logs) files.set(`client-${id}.log`, `${lines.join('\n')}\n`);
   for (const [id, entry] of evidence.entries) {
-    for (const [name, text] of evidenceFiles(entry)) files.set(`evidence/${id}/${name}`, text);
+    for (const [name, text] of renderEvidenceFiles(entry)) files.set(`evidence/${id}/${name}`, text);
   }
   return files;
 }

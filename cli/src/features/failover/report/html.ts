@@ -7,7 +7,7 @@ import { patchText } from '../fixes/patches.js';
 import {
   comparisonTable,
   type Explanation,
-  explanationsOf,
+  explainCauses,
   strictWarnings,
   titleOf,
   trialSummary,
@@ -66,7 +66,7 @@ export function htmlReport(report: TestReport): string {
       ...paragraphs(error === undefined ? [] : [error], 'verdict-failed'),
       ...paragraphs(notes, 'case-note'),
     ),
-    ...explanationsOf(report).map(explanationMarkup),
+    ...explainCauses(report).map(explanationMarkup),
     fixesMarkup(report),
     ...cases.map(caseMarkup),
     element(
@@ -90,7 +90,7 @@ function tableRow(result: CaseResult): Markup {
 }
 
 function explanationMarkup({ title, rows, parts }: Explanation, index: number): Markup {
-  const entry = (label: string, ...content: Markup[]): Markup[] => [
+  const renderDefinition = (label: string, ...content: Markup[]): Markup[] => [
     element('dt', {}, label),
     element('dd', {}, ...content),
   ];
@@ -101,8 +101,8 @@ function explanationMarkup({ title, rows, parts }: Explanation, index: number): 
     element(
       'dl',
       {},
-      ...entry('Rows', ...rows.map((id) => element('a', { href: `#${id}` }, id))),
-      ...parts.flatMap(([label, text]) => entry(label, text)),
+      ...renderDefinition('Rows', ...rows.map((id) => element('a', { href: `#${id}` }, id))),
+      ...parts.flatMap(([label, text]) => renderDefinition(label, text)),
     ),
   );
 }

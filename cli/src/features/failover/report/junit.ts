@@ -4,12 +4,12 @@ import { partsOf, strictWarnings, titleOf } from './causes.js';
 import { cellsOf, countVerdicts, detailsOf, headings } from './summary.js';
 
 /** XML 1.0 cannot hold these characters, not even as character references. */
-const forbidden = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
+const forbiddenCharacters = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
 
 /** Renders a failover test report as JUnit XML for CI systems. */
 export function junitReport(report: TestReport): string {
   const { title, cases, error, notes } = report;
-  const errors =
+  const setupErrors =
     error === undefined
       ? []
       : [element('testcase', { classname: title, name: 'setup' }, element('error', { message: error }))];
@@ -17,17 +17,17 @@ export function junitReport(report: TestReport): string {
     'testsuite',
     {
       name: title,
-      tests: cases.length + errors.length,
+      tests: cases.length + setupErrors.length,
       failures: countVerdicts(report, 'failed'),
-      errors: errors.length,
+      errors: setupErrors.length,
       skipped: countVerdicts(report, 'skipped'),
       time: secondsOf(cases),
     },
-    ...errors,
+    ...setupErrors,
     ...cases.map((result) => testCase(report, result)),
     element('system-out', {}, notes.join('\n')),
   );
-  return `<?xml version="1.0" encoding="UTF-8"?>\n${htmlOf(element('testsuites', {}, suite)).replace(forbidden, '\ufffd')}\n`;
+  return `<?xml version="1.0" encoding="UTF-8"?>\n${htmlOf(element('testsuites', {}, suite)).replace(forbiddenCharacters, '\ufffd')}\n`;
 }
 
 /** Each `<testcase>` also includes the report-level notes, because some CI systems show only test cases. */

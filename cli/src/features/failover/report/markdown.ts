@@ -1,7 +1,7 @@
 /** Renders a failover test report as a CI job summary, in GitHub Flavored Markdown. */
 import type { Patch, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
-import { comparisonTable, explanationsOf, strictWarnings, trialSummary } from './causes.js';
+import { comparisonTable, explainCauses, strictWarnings, trialSummary } from './causes.js';
 import { cellsOf, headings, totalsOf } from './summary.js';
 
 export function markdownReport(report: TestReport): string {
@@ -13,7 +13,7 @@ export function markdownReport(report: TestReport): string {
     `## ${escapeMarkdown(title)}: ${totalsOf(report)}`,
     error === undefined ? '' : `**Error:** ${escapeMarkdown(error)}`,
     table([headings, ...cases.map(cellsOf)]),
-    ...explanationsOf(report).flatMap(({ title, rows, parts }, index) => [
+    ...explainCauses(report).flatMap(({ title, rows, parts }, index) => [
       `### ${index + 1}. ${escapeMarkdown(title)}`,
       [['Rows', rows.join(', ')] as const, ...parts]
         .map(([label, text]) => `- **${label}:** ${escapeMarkdown(text)}`)

@@ -26,13 +26,13 @@ export function cellsOf(row: CaseResult): string[] {
   const tested = total === 0 ? '-' : `${replicas.flatMap((workload) => workload.tested).length} of ${total}`;
   if (figures === null) return [id, tested, '-', '-', '-', '-', '-', result];
   const { succeeded, errorRate, latencyP99Ms, recoveryMs, lostWrites, acknowledgedWrites } = figures;
-  const errors = figures.failed + figures.unknown;
+  const errorCount = figures.failed + figures.unknown;
   const lost = lostWrites === null ? 'unknown' : `${lostWrites}/${acknowledgedWrites}`;
   return [
     id,
     tested,
     humanDuration(figures.outageMs),
-    `${errors}/${errors + succeeded}${errorRate ? ` (${percentText(errorRate)})` : ''}`,
+    `${errorCount}/${errorCount + succeeded}${errorRate ? ` (${percentText(errorRate)})` : ''}`,
     latencyP99Ms === null ? '-' : humanDuration(latencyP99Ms),
     recoveryMs === null ? 'never' : humanDuration(recoveryMs),
     acknowledgedWrites === 0 ? '-' : lost,

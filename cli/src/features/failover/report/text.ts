@@ -1,7 +1,7 @@
 import { columns, styled, type Terminal } from '@kubelab/terminal';
 import type { CaseResult, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
-import { comparisonTable, type Explanation, explanationsOf, strictWarnings, trialSummary } from './causes.js';
+import { comparisonTable, type Explanation, explainCauses, strictWarnings, trialSummary } from './causes.js';
 import { cellsOf, detailsOf, headings, totalsOf } from './summary.js';
 
 const widthMax = 110;
@@ -24,7 +24,7 @@ export function reportLines(
     notes,
     cases.flatMap(rowLines),
     ...(isSaved ? [] : (fixes?.patches ?? []).map((patch) => patchText(patch).trimEnd().split('\n'))),
-    ...explanationsOf(report).map((explanation, index) => explanationLines(terminal, explanation, index + 1)),
+    ...explainCauses(report).map((explanation, index) => explanationLines(terminal, explanation, index + 1)),
     tableLines(terminal, [headings, ...cases.map(cellsOf)]),
     tableLines(terminal, comparisonTable(report)),
     [

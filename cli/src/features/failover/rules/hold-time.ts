@@ -47,8 +47,8 @@ export function livenessRestartMs(pod: Pod): number {
  * short toleration.
  */
 export function holdAfterDetectionMs(pods: readonly Pod[]): number {
-  const evictionsMs = pods.map(tolerationMs).filter((ms) => ms <= recoveryWindowMs);
-  return Math.max(0, ...evictionsMs.map((ms) => ms + marginMs)) + recoveredAfterMs;
+  const evictionDelaysMs = pods.map(tolerationMs).filter((ms) => ms <= recoveryWindowMs);
+  return Math.max(0, ...evictionDelaysMs.map((ms) => ms + marginMs)) + recoveredAfterMs;
 }
 
 /** How long a pod stays on an unreachable node. */
@@ -70,8 +70,8 @@ export function recoveryState(
   const pauseMs = gaps.reduce((most, gap, index) => Math.max(most, gap.fromMs - (gaps[index - 1] ?? gap).toMs), 0);
   const neededMs = Math.max(recoveredAfterMs, Math.min(2 * pauseMs, holdMsMin));
   if (sinceMs > recoveryDeadlineMs(fault, expectations)) return 'overdue';
-  const hasEnough = (operations.at(-recoveredOperationsMin)?.timeMs ?? 0) >= sinceMs;
-  return hasEnough && fault.toMs - sinceMs >= neededMs ? 'recovered' : 'pending';
+  const hasEnoughSuccesses = (operations.at(-recoveredOperationsMin)?.timeMs ?? 0) >= sinceMs;
+  return hasEnoughSuccesses && fault.toMs - sinceMs >= neededMs ? 'recovered' : 'pending';
 }
 
 /**

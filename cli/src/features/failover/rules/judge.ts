@@ -5,7 +5,7 @@
 import { humanDuration } from '@kubelab/chaos';
 import { limitsFor, unmetLimits } from '../client/limits.js';
 import type { Operation } from '../client/log.js';
-import { type Gap, gapsOf, healthyMs, stallMs } from '../client/metrics.js';
+import { type Gap, findGaps, healthyMs, stallMs } from '../client/metrics.js';
 import type { ClientMetrics, Expectations, FaultKind, FaultPeriod, Period, Violation } from '../contract.js';
 
 /** Kubernetes checks every 5 s for nodes that have sent no heartbeat for 50 s. */
@@ -37,11 +37,11 @@ export interface CaseRecording extends Expectations {
 }
 
 /** The client's errors from the start of one fault to the start of the next. */
-interface Effect {
+interface FaultEffect {
   readonly fault: FaultPeriod;
-  readonly errors: number;
+  readonly errorCount: number;
   /** The disturbances that began during the fault, after its healing, and in the observation period. */
-  readonly during: readonly Gap[];
+  readonly gapsDuringFault: readonly Gap[];
   readonly onReturn: readonly Gap[];
   readonly late: readonly Gap[];
 }
@@ -57,7 +57,7 @@ export function judgeOperations(recording: CaseRecording): Violation[] {
   );
 }
 
-function effectsOf({ operations, endMs, faults, observations }: CaseRecording): Effect[] {
+function effectsOf({ operations, endMs, faults, observations }: CaseRecording): FaultEffect[] {
   const disturbances = disturbancesOf(operations, endMs);
   return mergeOverlapping(faults).map((fault, index, mergedFaults) => {
     const untilMs = mergedFaults[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY;
@@ -66,20 +66,20 @@ function effectsOf({ operations, endMs, faults, observations }: CaseRecording): 
     const gaps = disturbances.filter((gap) => gap.toMs > fault.fromMs && onsetOf(gap) < untilMs);
     return {
       fault,
-      errors: countErrors(operations, { fromMs: fault.fromMs, toMs: untilMs }),
-      during: gaps.filter((gap) => onsetOf(gap) < healedMs),
+      errorCount: countErrors(operations, { fromMs: fault.fromMs, toMs: untilMs }),
+      gapsDuringFault: gaps.filter((gap) => onsetOf(gap) < healedMs),
       onReturn: gaps.filter((gap) => onsetOf(gap) >= healedMs && onsetOf(gap) < observedMs),
       late: gaps.filter((gap) => onsetOf(gap) >= observedMs),
     };
   });
 }
 
-function checkNoErrors({ fault, errors, during }: Effect, recording: CaseRecording): Violation | undefined {
+function checkNoErrors({ fault, errorCount, gapsDuringFault }: FaultEffect, recording: CaseRecording): Violation | undefined {
   if (isFailure(fault) || recording.allowsErrors) return undefined;
   const subject = fault.kind === 'api' ? 'an API outage' : 'a planned operation';
-  if (errors > 0)
-    return { rule: 'no-errors', text: `${operationsText(errors)} failed; ${subject} must cause no errors` };
-  const stall = during.find((gap) => lengthOf(gap) > (recording.limits.outage ?? interruptionMsMax));
+  if (errorCount > 0)
+    return { rule: 'no-errors', text: `${operationsText(errorCount)} failed; ${subject} must cause no errors` };
+  const stall = gapsDuringFault.find((gap) => lengthOf(gap) > (recording.limits.outage ?? interruptionMsMax));
   return (
     stall && {
       rule: 'no-errors',
@@ -88,13 +88,13 @@ function checkNoErrors({ fault, errors, during }: Effect, recording: CaseRecordi
   );
 }
 
-function checkRecovers({ fault, during }: Effect, recording: CaseRecording): Violation | undefined {
+function checkRecovers({ fault, gapsDuringFault }: FaultEffect, recording: CaseRecording): Violation | undefined {
   const countsErrors = isFailure(fault) || recording.limits.errorRate === undefined;
-  const lastGap = during.findLast((gap) => countsErrors || lengthOf(gap) > stallMs);
+  const lastGap = gapsDuringFault.findLast((gap) => countsErrors || lengthOf(gap) > stallMs);
   return lastGap && recoveryViolation(fault, lastGap, recording);
 }
 
-function checkStaysUp({ fault, onReturn, late }: Effect, { limits }: CaseRecording): Violation | undefined {
+function checkStaysUp({ fault, onReturn, late }: FaultEffect, { limits }: CaseRecording): Violation | undefined {
   const deadlineMs = fault.toMs + Math.max(interruptionMsMax, limits.outage ?? 0);
   const gap = [...onReturn.filter(({ toMs }) => toMs > deadlineMs), ...late].findLast(
     (item) => limits.errorRate === undefined || lengthOf(item) > stallMs,
@@ -174,7 +174,7 @@ export function isFailure({ kind }: FaultPeriod): boolean {
 }
 
 export function disturbancesOf(operations: readonly Operation[], endMs: number): Gap[] {
-  return gapsOf(operations, endMs).filter(({ isDisturbed }) => isDisturbed);
+  return findGaps(operations, endMs).filter(({ isDisturbed }) => isDisturbed);
 }
 
 /** Merges overlapping faults into one, which has the most severe kind and the latest detection time. */
@@ -211,8 +211,8 @@ function lengthOf({ fromMs, toMs }: Period): number {
 }
 
 /** A gap starts with the last success, but the client is disturbed only from its first error or its stall. */
-function onsetOf({ fromMs, toMs, firstErrorMs = toMs }: Gap): number {
-  return Math.min(firstErrorMs, fromMs + stallMs);
+function onsetOf({ fromMs, toMs, firstErrorAtMs = toMs }: Gap): number {
+  return Math.min(firstErrorAtMs, fromMs + stallMs);
 }
 
 function countErrors(operations: readonly Operation[], { fromMs, toMs }: Period): number {

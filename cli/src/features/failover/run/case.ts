@@ -3,7 +3,7 @@ import { formatDuration } from '@kubelab/chaos';
 import { redactText } from '@kubelab/telemetry/redaction';
 import { EvidenceFeed, findService } from '../client/evidence.js';
 import { limitsFor, unmetLimits } from '../client/limits.js';
-import { type Gap, gapsOf, healthyMs, metricsOf, timelineOf } from '../client/metrics.js';
+import { type Gap, findGaps, healthyMs, metricsOf, timelineOf } from '../client/metrics.js';
 import { excerptOf, type Redact, redactLines, redactorFor, shorten } from '../client/output.js';
 import { RunningClient } from '../client/running-client.js';
 import type { CaseResult, ClientMetrics, ClientSpec, TestCase } from '../contract.js';
@@ -29,7 +29,7 @@ export class CaseRun {
   readonly #case: TestCase;
   readonly #findings = emptyFindings();
   #measured: Pick<CaseResult, 'figures' | 'timeline'> = { figures: null, timeline: [] };
-  #evidence: EvidenceFeed | undefined;
+  #evidenceFeed: EvidenceFeed | undefined;
   #gaps: readonly Gap[] = [];
   /** Set once the client is healthy. */
   #faultPhase: FaultPhase | undefined;
@@ -108,13 +108,13 @@ export class CaseRun {
     try {
       const redact = await redactorFor(this.#session.api, client.pod);
       await client.start();
-      await recordFailures(this.#findings, () => this.#disrupt(client, victim));
+      await recordFailures(this.#findings, () => this.#runFaultPhase(client, victim));
       await recordFailures(this.#findings, () => client.stop());
       this.log = redactLines(client.log.lines, redact);
       if (spec.printsOperations) this.#measure(client, redact);
     } finally {
-      const failure = await this.#evidence?.close(
-        client.pod.status?.reason === 'DeadlineExceeded' ? client.endMs : undefined,
+      const failure = await this.#evidenceFeed?.close(
+        client.pod.status?.reason === 'DeadlineExceeded' ? client.endedAtMs : undefined,
       );
       if (failure !== undefined)
         this.#findings.notes.push(`Incident reports lack some of the client's operations: ${failure}`);
@@ -122,13 +122,13 @@ export class CaseRun {
     }
   }
 
-  async #disrupt(client: RunningClient, victim: Pod | undefined): Promise<void> {
+  async #runFaultPhase(client: RunningClient, victim: Pod | undefined): Promise<void> {
     const startedMs = this.#nowMs();
     // The application is checked again, because a kubelet may be late in reporting the effects of the
     // previous case's fault.
     const unhealthy = await pollUntilClear(
       this.#session,
-      async () => (await client.healthObstacle(startedMs)) ?? applicationObstacle(this.#session),
+      async () => (await client.whyUnhealthy(startedMs)) ?? applicationObstacle(this.#session),
     );
     if (unhealthy !== undefined)
       throw new RuleFailure('decided', `not healthy before the fault: ${unhealthy}`);
@@ -147,22 +147,22 @@ export class CaseRun {
       session.warn(
         "Incident reports do not use the client's operations; set client.service to the Service it calls.",
       );
-    else this.#evidence = new EvidenceFeed(session, log.operations, service, this.#nowMs() - healthyMs);
+    else this.#evidenceFeed = new EvidenceFeed(session, log.operations, service, this.#nowMs() - healthyMs);
   }
 
-  #measure({ log, endMs = this.#nowMs() }: RunningClient, redact: Redact): void {
+  #measure({ log, endedAtMs = this.#nowMs() }: RunningClient, redact: Redact): void {
     const { faults, notes, violations } = this.#findings;
     const neverRecovered = this.#faultPhase?.neverRecovered;
     let metrics =
-      faults.length === 0 || log.isFull ? null : redactMetrics(metricsOf(log, faults, endMs), redact);
+      faults.length === 0 || log.isFull ? null : redactMetrics(metricsOf(log, faults, endedAtMs), redact);
     // Discard the recovery time if the client never recovered, because its last operation may have succeeded
     // by chance.
     if (metrics !== null && neverRecovered) metrics = { ...metrics, recoveryMs: null };
-    this.#measured = { figures: metrics, timeline: timelineOf(log.operations, endMs) };
-    this.#gaps = gapsOf(log.operations, endMs);
+    this.#measured = { figures: metrics, timeline: timelineOf(log.operations, endedAtMs) };
+    this.#gaps = findGaps(log.operations, endedAtMs);
     if (!neverRecovered) notes.push(...healingNotes(this.#gaps, this.#findings));
     if (metrics === null) return;
-    const recording = { ...this.#case, ...this.#findings, operations: log.operations, endMs };
+    const recording = { ...this.#case, ...this.#findings, operations: log.operations, endMs: endedAtMs };
     violations.push(...judgeOperations(recording), ...judgeData(metrics, this.#case));
     notes.push(
       ...unexpectedValueNotes(metrics),

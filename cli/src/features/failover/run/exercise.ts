@@ -114,7 +114,7 @@ export class FaultPhase {
       const notReadyNode = this.#faultedNodes.find((name) => !healthyNodes.some(({ metadata }) => metadata.name === name));
       const incomplete = notReadyNode ? `${notReadyNode} is not Ready` : await applicationObstacle(session);
       readySinceMs = incomplete === undefined ? (readySinceMs ?? this.#nowMs()) : undefined;
-      const currentObstacle = readySinceMs === undefined ? incomplete : await this.#client.healthObstacle(readySinceMs);
+      const currentObstacle = readySinceMs === undefined ? incomplete : await this.#client.whyUnhealthy(readySinceMs);
       if (currentObstacle !== undefined && session.test.isStrict && (await shouldGiveUp()))
         throw this.#recoveryFailure(currentObstacle, startedMs);
       return currentObstacle;

@@ -26,7 +26,7 @@ const podOwnerKinds = ['Pod', 'Deployment', 'ReplicaSet', 'StatefulSet', 'Daemon
 export interface Findings {
   readonly faults: FaultPeriod[];
   /** The faults that lasted until they were healed. */
-  readonly held: Period[];
+  readonly heldFaults: Period[];
   /** The faults that hit only pods outside the application. Their `text` is the failure message. */
   readonly misses: FaultPeriod[];
   readonly failures: string[];
@@ -41,7 +41,7 @@ export interface Findings {
 export function emptyFindings(): Findings {
   return {
     faults: [],
-    held: [],
+    heldFaults: [],
     misses: [],
     failures: [],
     violations: [],
@@ -66,7 +66,7 @@ export type Application = Pick<FailoverTest, 'namespace' | 'objects' | 'workload
   Partial<Pick<FailoverTest, 'workloads'>>;
 
 /** Says why a fault does not test the application. `pods` are those from before the injection. */
-export function faultDefect(
+export function findFaultDefect(
   record: Pick<FaultRecord, 'text' | 'error' | 'hits' | 'nodes'>,
   pods: readonly Pod[],
   application: Application,
@@ -88,7 +88,7 @@ export function faultDefect(
 }
 
 /** Whether the test identifies the application's pods. If not, it may be a test of the cluster itself. */
-export function hasPods({ workload, objects }: Application): boolean {
+export function identifiesPods({ workload, objects }: Application): boolean {
   return (
     workload !== undefined ||
     objects.some((object) => builtInKind(object) === undefined || podOwnerKinds.includes(object.kind))
@@ -105,7 +105,7 @@ export function describeMissedFault(
   application: Application,
 ): string | undefined {
   const targets = step.targets.map((key) => knownPods.findLast(({ metadata }) => podKey(metadata) === key));
-  if (targets.length === 0 || !hasPods(application)) return undefined;
+  if (targets.length === 0 || !identifiesPods(application)) return undefined;
   if (targets.some((pod) => pod === undefined || isClient(pod) || belongsTo(application, pod)))
     return undefined;
   return `${step.text}: the fault hit no pod of the application; name the pod's owner in workload or manifests`;
@@ -145,22 +145,22 @@ export function stepFaultDefect(
 }
 
 /**
- * Returns how long the scenario held the fault of each fault step. `endsMs` has the end time of each step
+ * Returns how long the scenario held the fault of each fault step. `stepEndTimesMs` has the end time of each step
  * that ran.
  */
-export function heldTimes(steps: readonly Step[], endsMs: readonly number[]): number[] {
-  const executedSteps = steps.slice(0, endsMs.length);
+export function holdDurationsMs(steps: readonly Step[], stepEndTimesMs: readonly number[]): number[] {
+  const executedSteps = steps.slice(0, stepEndTimesMs.length);
   return executedSteps.flatMap((step, index) => {
     if (step.do !== 'fault') return [];
-    const healing = executedSteps.findIndex(
+    const healIndex = executedSteps.findIndex(
       (later, stepIndex) => stepIndex > index && later.do === 'heal' && (later.as ?? step.as) === step.as,
     );
     // After the last step, chaos-0 waits for the faults that have a duration.
     const expiries = executedSteps.map(
-      (other, stepIndex) => (endsMs[stepIndex] ?? 0) + (other.do === 'fault' ? (other.fault.durationMs ?? 0) : 0),
+      (other, stepIndex) => (stepEndTimesMs[stepIndex] ?? 0) + (other.do === 'fault' ? (other.fault.durationMs ?? 0) : 0),
     );
-    const releasedMs = healing < 0 ? Math.max(...expiries) : (endsMs[healing - 1] ?? 0);
-    return releasedMs - (endsMs[index] ?? 0);
+    const releasedMs = healIndex < 0 ? Math.max(...expiries) : (stepEndTimesMs[healIndex - 1] ?? 0);
+    return releasedMs - (stepEndTimesMs[index] ?? 0);
   });
 }
 
@@ -186,21 +186,21 @@ export function stepFaultKind(record: Pick<FaultRecord, 'fault' | 'nodes' | 'tar
  */
 export function healingNotes(
   gaps: readonly Gap[],
-  { held, faults }: Pick<Findings, 'held' | 'faults'>,
+  { heldFaults, faults }: Pick<Findings, 'heldFaults' | 'faults'>,
 ): string[] {
-  const disturbed = gaps.filter(({ isDisturbed }) => isDisturbed);
-  const notes = held
-    .filter(({ toMs }) => !held.some((other) => other.fromMs <= toMs && other.toMs > toMs))
+  const disturbances = gaps.filter(({ isDisturbed }) => isDisturbed);
+  const notes = heldFaults
+    .filter(({ toMs }) => !heldFaults.some((other) => other.fromMs <= toMs && other.toMs > toMs))
     .flatMap(({ fromMs, toMs }) => {
-      const halfMs = (toMs - fromMs) / 2;
+      const halfHoldMs = (toMs - fromMs) / 2;
       // A gap starts with the last success, which precedes the healing even if the healing caused the gap.
       const onsetMs = (gap: Gap): number =>
-        Math.min(gap.firstErrorMs ?? gap.toMs, gap.fromMs + Math.min(stallMs, halfMs));
-      const gapBeforeHealing = disturbed.findLast((gap) => onsetMs(gap) < toMs);
+        Math.min(gap.firstErrorAtMs ?? gap.toMs, gap.fromMs + Math.min(stallMs, halfHoldMs));
+      const gapBeforeHealing = disturbances.findLast((gap) => onsetMs(gap) < toMs);
       if (gapBeforeHealing !== undefined && !gapBeforeHealing.isOpen && gapBeforeHealing.toMs > toMs - stallMs)
         return 'The client recovered only after the fault was healed. A longer fault may give a worse result.';
-      const gapAfterHealing = disturbed.find((gap) => onsetMs(gap) >= toMs);
-      if (gapAfterHealing === undefined || (gapBeforeHealing !== undefined && gapBeforeHealing.toMs > toMs - halfMs)) return [];
+      const gapAfterHealing = disturbances.find((gap) => onsetMs(gap) >= toMs);
+      if (gapAfterHealing === undefined || (gapBeforeHealing !== undefined && gapBeforeHealing.toMs > toMs - halfHoldMs)) return [];
       if (faults.some((later) => later.fromMs >= toMs && later.fromMs <= onsetMs(gapAfterHealing))) return [];
       return 'The client worked at the end of the fault. Errors or stalls began after the target of the fault returned.';
     });

@@ -66,8 +66,8 @@ export async function settledIncidents<T extends { readonly incidents: readonly 
     Math.max(0, historyDelayMs - Math.max(0, world.clock.nowMs() - timeMs));
   if (testCase.faults.length === 0 || remainingDelayMs(testCase.toMs) === 0) return read();
   await world.timers.sleep(remainingDelayMs(Math.max(...testCase.faults.map(({ toMs }) => toMs))), signal);
-  const early = await read();
-  if (early.incidents.length > 0 && early.incidents.every(({ state }) => state === 'resolved')) return early;
+  const earlyResult = await read();
+  if (earlyResult.incidents.length > 0 && earlyResult.incidents.every(({ state }) => state === 'resolved')) return earlyResult;
   await world.timers.sleep(remainingDelayMs(testCase.toMs), signal);
   return read();
 }

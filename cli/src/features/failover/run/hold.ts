@@ -17,7 +17,7 @@ import { nodeDetectionMs, recoveryDeadlineMs, recoveryWindowMs } from '../rules/
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session, uninterruptible } from '../session.js';
 import { listApplicationPods, hasRestarted, readyNodes } from './application.js';
-import { faultDefect } from './findings.js';
+import { findFaultDefect } from './findings.js';
 import type { Round } from './round.js';
 
 /** Timers and the wall clock may disagree by this much. */
@@ -30,30 +30,30 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
   const { items: pods } = await api.for<Pod>(podKind).list();
   const leastMs = Math.max(round.durationMs, test.isStrict ? await strictHoldMs(round) : 0);
   const isAdaptive = test.isStrict && period.kind !== 'api';
-  const deadlineMs = recoveryDeadlineMs(period, round) - period.fromMs;
+  const recoveryBudgetMs = recoveryDeadlineMs(period, round) - period.fromMs;
   // Always set a duration, so that the fault expires even if this command is killed.
   const durationMs = isAdaptive
-    ? Math.round(Math.max(leastMs, deadlineMs, livenessRestartMs(victim))) + recoveryWindowMs
+    ? Math.round(Math.max(leastMs, recoveryBudgetMs, livenessRestartMs(victim))) + recoveryWindowMs
     : leastMs;
   const request = { fault: { ...fault, durationMs }, reason: test.title };
   const { id } = await callChaos<{ id: string }>(engine, chaosMethods.inject, request);
   try {
     // Read the injection error now. Any later error in the record concerns healing, which `heal` retries.
     const { injectedAtMs, error } = await readFault(session, id);
-    const dueMs = injectedAtMs + durationMs;
+    const expiresAtMs = injectedAtMs + durationMs;
     if (error === undefined) {
-      const remainingMs = Math.max(0, dueMs - clock.nowMs());
+      const remainingMs = Math.max(0, expiresAtMs - clock.nowMs());
       await (isAdaptive ? waitForOutcome(round, { leastMs, mostMs: remainingMs }) : timers.sleep(remainingMs, signal));
     }
-    const healedMs = Math.min(dueMs, clock.nowMs());
+    const holdEndMs = Math.min(expiresAtMs, clock.nowMs());
     const record = await readFault(session, id);
-    if ((record.healedAtMs ?? healedMs) < healedMs - clockToleranceMs)
+    if ((record.healedAtMs ?? holdEndMs) < holdEndMs - clockToleranceMs)
       throw new RuleFailure('decided', `fault ${id} was healed early`);
-    period.healedMs = healedMs;
-    if (test.isStrict) period.text += ` for ${humanDuration(healedMs - injectedAtMs)}`;
-    findings.held.push({ fromMs: injectedAtMs, toMs: healedMs });
+    period.healedMs = holdEndMs;
+    if (test.isStrict) period.text += ` for ${humanDuration(holdEndMs - injectedAtMs)}`;
+    findings.heldFaults.push({ fromMs: injectedAtMs, toMs: holdEndMs });
     findings.notes.push(...(record.warnings ?? []));
-    const defect = faultDefect({ ...record, error }, pods, test);
+    const defect = findFaultDefect({ ...record, error }, pods, test);
     if (defect !== undefined) throw new RuleFailure('decided', defect);
   } finally {
     await heal(session, id);
@@ -94,10 +94,10 @@ async function waitForOutcome(
   const obstacle = await pollUntilClear(session, findObstacle, mostMs);
   if (obstacle !== undefined)
     throw new RuleFailure('decided', `the fault expired without a result: ${obstacle}`);
-  const evictionMs = tolerationMs(victim);
-  if (period.kind === 'node' && currentRecoveryState() === 'overdue' && Number.isFinite(evictionMs))
+  const evictionDelayMs = tolerationMs(victim);
+  if (period.kind === 'node' && currentRecoveryState() === 'overdue' && Number.isFinite(evictionDelayMs))
     findings.notes.push(
-      `Kubernetes evicts this pod ${humanDuration(evictionMs)} after its node becomes NotReady, and replaces a StatefulSet's pod only when the node returns or is removed.`,
+      `Kubernetes evicts this pod ${humanDuration(evictionDelayMs)} after its node becomes NotReady, and replaces a StatefulSet's pod only when the node returns or is removed.`,
     );
 }
 

@@ -54,9 +54,9 @@ export class Installation {
       await this.#runHooks(phases.preInstall, async () => true);
       if (test.client?.probe?.usesIngress) await this.#serveIngresses();
       for (const object of phases.main) {
-        const fitted = withRoomForProbe(object, test);
-        await this.#apply(fitted, jobs);
-        const quota = fitted === object ? undefined : await this.#targetOf(object);
+        const adjustedObject = withRoomForProbe(object, test);
+        await this.#apply(adjustedObject, jobs);
+        const quota = adjustedObject === object ? undefined : await this.#targetOf(object);
         if (quota !== undefined) this.#raisedQuotas.set(quota, object);
       }
       progress('applied the manifests');
@@ -197,9 +197,9 @@ export class Installation {
       }
       this.#createdObjects.push(target);
     }
-    const until = async (description: string, holds: () => Promise<boolean>) => {
+    const until = async (description: string, condition: () => Promise<boolean>) => {
       const obstacle = await pollUntilClear(this.#session, async () =>
-        (await holds()) ? undefined : `until ${description}`,
+        (await condition()) ? undefined : `until ${description}`,
       );
       if (obstacle !== undefined) throw new UsageError(`timed out waiting ${obstacle}`);
     };

@@ -5,7 +5,7 @@
 import { type Job, type KubeObject, type Pod, podKind } from '@kubelab/api';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
-import { exitDetails, failureCount } from '../install/failed-pods.js';
+import { describeFailedContainer, failureCount } from '../install/failed-pods.js';
 import { jobFailure, jobObstacle, kindInfo } from '../readiness.js';
 import { retryWhileUnavailable, type Session, uninterruptible } from '../session.js';
 
@@ -67,7 +67,7 @@ export class SetupJobs {
       jobFailure(job) ??
       (givesUp ? `${failedAttempts} attempts failed (to wait for more, set setupTimeout)` : undefined);
     if (failure !== undefined)
-      throw new UsageError(`Job ${name} failed: ${failure}${await exitDetails(this.#session, pods)}`);
+      throw new UsageError(`Job ${name} failed: ${failure}${await describeFailedContainer(this.#session, pods)}`);
     return `Job ${name}: ${jobObstacle(job)}${failedAttempts > 0 ? `; failed attempts: ${failedAttempts}` : ''}`;
   }
 
@@ -96,7 +96,7 @@ export async function hookPodObstacle(
     .for<Pod>(podKind)
     .get(metadata.namespace || session.test.namespace, metadata.name);
   if (pod.status?.phase === 'Failed')
-    throw new UsageError(`Pod ${metadata.name} failed${await exitDetails(session, [pod])}`);
+    throw new UsageError(`Pod ${metadata.name} failed${await describeFailedContainer(session, [pod])}`);
   return pod.status?.phase === 'Succeeded' ? undefined : `Pod ${metadata.name}: it has not completed`;
 }
 

@@ -18,10 +18,10 @@ export async function leaderCommandFailure(
 ): Promise<string | undefined> {
   const { cluster, tls } = await clusterOf(host, dataDirectory);
   const address = kubectlAddress(cluster);
-  const discarded = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const nullOutput = new Writable({ write: (_chunk, _encoding, done) => done() });
   const link = createHttpsLink(
     { url: `https://${address.host}:${address.port}`, tls },
-    { stdin: Readable.from([]), stdout: discarded, stderr: discarded },
+    { stdin: Readable.from([]), stdout: nullOutput, stderr: nullOutput },
   );
   const container =
     metadata.annotations?.['kubectl.kubernetes.io/default-container'] ?? spec?.containers[0]?.name;
@@ -37,8 +37,8 @@ export async function leaderCommandFailure(
       signal: AbortSignal.any([signal, timeout]),
     });
     if (status === 'Success') return undefined;
-    const exit = details?.causes?.find(({ reason }) => reason === 'ExitCode');
-    return exit === undefined ? (message ?? 'it did not run') : `exit code ${exit.message}`;
+    const exitCause = details?.causes?.find(({ reason }) => reason === 'ExitCode');
+    return exitCause === undefined ? (message ?? 'it did not run') : `exit code ${exitCause.message}`;
   } catch (error) {
     if (!(error instanceof ConnectionError || error instanceof ApiError)) throw error;
     return timeout.aborted ? 'it timed out' : error.message;

@@ -103,11 +103,11 @@ export async function observePods(session: Session, durationMs: number): Promise
   const findObstacle = async (): Promise<string | undefined> => {
     const elapsedMs = clock.monotonicMs() - startedMs;
     const pods = await listApplicationPods(session);
-    const [gone] = missingIn(pods, baselinePods);
-    if (gone !== undefined && missingIn(baselinePods, pods).length > 0)
+    const [deletedPod] = missingIn(pods, baselinePods);
+    if (deletedPod !== undefined && missingIn(baselinePods, pods).length > 0)
       throw new RuleFailure(
         'stays-up',
-        `pod ${gone.metadata.name} was replaced after the application had recovered`,
+        `pod ${deletedPod.metadata.name} was replaced after the application had recovered`,
       );
     for (const { pod, restarts } of restartsSince(baselinePods, pods)) {
       if (pod.metadata.deletionTimestamp !== undefined || (restarts === 0 && isReady(pod))) continue;

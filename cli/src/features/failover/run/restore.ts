@@ -21,9 +21,9 @@ export async function restoreApplication(
   try {
     await rollBack?.();
     failure = await installation.remove();
-    const hit = rollBack === undefined ? (faults.at(-1)?.pods ?? []) : [];
+    const affectedPods = rollBack === undefined ? (faults.at(-1)?.pods ?? []) : [];
     for (const pod of session.test.isStrict ? await listApplicationPods(session) : []) {
-      if (!isReady(pod) || hit.includes(podKey(pod.metadata)))
+      if (!isReady(pod) || affectedPods.includes(podKey(pod.metadata)))
         await session.api.for(podKind).delete(pod.metadata).catch(ignoreNotFound);
     }
     if (failure === undefined) await installation.install();

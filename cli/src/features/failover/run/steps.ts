@@ -14,9 +14,9 @@ import {
   type Application,
   describeMissedFault,
   type Findings,
-  faultDefect,
-  hasPods,
-  heldTimes,
+  findFaultDefect,
+  identifiesPods,
+  holdDurationsMs,
   isHeld,
   podKey,
   stepFaultDefect,
@@ -39,7 +39,7 @@ export async function runSteps(
   let pods = await runningPods(session, []);
   const initialPods = pods;
   const podsAtFaults: Pod[][] = [];
-  const endsMs: number[] = [];
+  const stepEndTimesMs: number[] = [];
   const request = { head: { scenario: text, files, isFailoverTest: true }, payload: noBytes };
   // Read the clock before sending the request, so that a step's computed start time is never later than the
   // real one.
@@ -54,7 +54,7 @@ export async function runSteps(
       return recordFaults(
         session,
         event.faults,
-        { steps: scenario.steps, initialPods, podsAtFaults, endsMs },
+        { steps: scenario.steps, initialPods, podsAtFaults, stepEndTimesMs },
         findings,
       );
     const step = scenario.steps[event.step - 1];
@@ -66,7 +66,7 @@ export async function runSteps(
         event.loan,
       );
     } else if (event.state !== 'running') {
-      endsMs.push(event.atMs);
+      stepEndTimesMs.push(event.atMs);
       reportStep(session, { ...event, text: withoutPatchValues(event.text, step) }, findings);
     } else if (step?.do === 'fault') {
       pods = await runningPods(session, pods);
@@ -97,7 +97,7 @@ function reportStep(
 }
 
 function applicationOf({ test }: Session, steps: readonly Step[]): Application {
-  if (!hasPods(test)) return test;
+  if (!identifiesPods(test)) return test;
   return {
     ...test,
     objects: [...test.objects, ...steps.flatMap((step) => (step.do === 'apply' ? step.objects : []))],
@@ -112,34 +112,34 @@ interface StepHistory {
    * deleted may be missing.
    */
   readonly podsAtFaults: readonly Pod[][];
-  readonly endsMs: readonly number[];
+  readonly stepEndTimesMs: readonly number[];
 }
 
 function recordFaults(
   session: Session,
   records: readonly FaultRecord[],
-  { steps, initialPods, podsAtFaults, endsMs }: StepHistory,
+  { steps, initialPods, podsAtFaults, stepEndTimesMs }: StepHistory,
   findings: Findings,
 ): void {
   const { host, test } = session;
   const application = applicationOf(session, steps);
-  const heldMs = heldTimes(steps, endsMs);
+  const holdTimesMs = holdDurationsMs(steps, stepEndTimesMs);
   const knownPods = [...initialPods, ...podsAtFaults.flat()];
   const hasClient = test.client !== undefined;
   const checksHits = steps.some((step) => step.do === 'expect' && step.expectation.condition.is === 'hits');
   for (const [index, record] of records.entries()) {
     const period = { fromMs: record.injectedAtMs, toMs: record.healedAtMs ?? host.world.clock.nowMs() };
     // The fault's duration excludes the time spent injecting and healing it.
-    const lastedMs = Math.min(period.toMs - period.fromMs, heldMs[index] ?? 0);
-    const dueMs = period.fromMs + (record.fault.durationMs ?? Number.POSITIVE_INFINITY);
-    const healedMs = isHeld(record) ? Math.min(period.toMs, dueMs) : undefined;
+    const lastedMs = Math.min(period.toMs - period.fromMs, holdTimesMs[index] ?? 0);
+    const expiresAtMs = period.fromMs + (record.fault.durationMs ?? Number.POSITIVE_INFINITY);
+    const healedMs = isHeld(record) ? Math.min(period.toMs, expiresAtMs) : undefined;
     findings.faults.push({ text: record.text, kind: stepFaultKind(record), healedMs, ...period });
-    if (healedMs !== undefined) findings.held.push({ ...period, toMs: healedMs });
+    if (healedMs !== undefined) findings.heldFaults.push({ ...period, toMs: healedMs });
     findings.notes.push(...(record.warnings ?? []));
-    if (!hasClient && (!hasPods(application) || (checksHits && record.hits === 0))) continue;
+    if (!hasClient && (!identifiesPods(application) || (checksHits && record.hits === 0))) continue;
     const podsAtFault = podsAtFaults[index] ?? [];
     const defect =
-      faultDefect(record, podsAtFault, application) ??
+      findFaultDefect(record, podsAtFault, application) ??
       (hasClient ? stepFaultDefect(record, podsAtFault, lastedMs) : undefined);
     const miss = describeMissedFault(
       { text: record.text, targets: record.pods?.map(podKey) ?? record.targets },

@@ -47,7 +47,7 @@ type Plan = [text: string, run: (round: Round) => Promise<void>];
 function planOf({ name, victim, workloads, session, durationMs }: Omit<Round, 'period'>): Plan {
   const podTarget = `pod/${podKey(victim.metadata)}`;
   const node = victim.spec?.nodeName ?? '';
-  const heldFault = (text: string, fault: { kind: string; target: string }): Plan => [
+  const planHeldFault = (text: string, fault: { kind: string; target: string }): Plan => [
     session.test.isStrict ? text : `${text} for ${formatDuration(durationMs)}`,
     (round) => holdFault(round, fault),
   ];
@@ -55,11 +55,11 @@ function planOf({ name, victim, workloads, session, durationMs }: Omit<Round, 'p
     'rolling-restart': [`restart ${workloads[0].kind.kind} ${workloads[0].name}`, restart],
     'pod-deletion': [`delete ${podTarget}`, (round) => deletePod(round, victim)],
     crash: [`kill the containers of ${podTarget}`, (round) => killContainers(round, podTarget)],
-    freeze: heldFault(`freeze ${podTarget}`, { kind: 'pause', target: podTarget }),
+    freeze: planHeldFault(`freeze ${podTarget}`, { kind: 'pause', target: podTarget }),
     drain: [`drain ${node}`, (round) => drain(round, node)],
-    'power-off': heldFault(`power off ${node}`, { kind: 'powerOff', target: node }),
-    isolation: heldFault(`isolate ${node}`, { kind: 'isolate', target: node }),
-    'api-outage': heldFault('stop all apiservers', { kind: 'stop', target: 'apiserver' }),
+    'power-off': planHeldFault(`power off ${node}`, { kind: 'powerOff', target: node }),
+    isolation: planHeldFault(`isolate ${node}`, { kind: 'isolate', target: node }),
+    'api-outage': planHeldFault('stop all apiservers', { kind: 'stop', target: 'apiserver' }),
   };
   return plans[name];
 }
@@ -70,10 +70,10 @@ export async function runSuiteFault(round: Omit<Round, 'period'>): Promise<Fault
   const { clock } = session.host.world;
   const [text, run] = planOf(round);
   const node = nodeFaults.includes(name) ? victim.spec?.nodeName : undefined;
-  const hit = node
+  const affectedPods = node
     ? (await listApplicationPods(session)).filter(({ spec }) => spec?.nodeName === node)
     : [victim];
-  const pods = name === 'api-outage' ? [] : hit.map(({ metadata }) => podKey(metadata));
+  const pods = name === 'api-outage' ? [] : affectedPods.map(({ metadata }) => podKey(metadata));
   session.progress(text);
   const period = { text, kind: faultKinds[name], pods, node, fromMs: clock.nowMs(), toMs: clock.nowMs() };
   await recordFailures(findings, () => run({ ...round, period }));
@@ -138,12 +138,12 @@ async function drain(round: Round, node: string): Promise<void> {
   const nodes = session.api.for(nodeKind);
   const pods = session.api.for<Pod>(podKind);
   const { items } = await pods.list({ fieldSelector: `spec.nodeName=${node}` });
-  const evictable = items.filter(({ metadata }) =>
+  const evictablePods = items.filter(({ metadata }) =>
     metadata.ownerReferences?.some(
       ({ controller, kind }) => controller && kind !== 'DaemonSet' && kind !== 'Node',
     ),
   );
-  if (!evictable.some(({ metadata }) => metadata.uid === victim.metadata.uid))
+  if (!evictablePods.some(({ metadata }) => metadata.uid === victim.metadata.uid))
     throw new RuleFailure(
       'decided',
       `the fault would hit nothing: a drain does not evict pod ${victim.metadata.name}; omit it from suite.faults`,
@@ -153,7 +153,7 @@ async function drain(round: Round, node: string): Promise<void> {
     await nodes.patch({ name: node }, 'merge', { spec: { unschedulable: true } });
     // Wait for all evictions before reporting a failure, so that none is still retrying when the node is
     // uncordoned.
-    const evictions = evictable.map((pod) => evict(round, pod));
+    const evictions = evictablePods.map((pod) => evict(round, pod));
     await Promise.allSettled(evictions);
     await Promise.all(evictions);
     const obstacle = await pollUntilClear(session, () => applicationObstacle(session), cordonMsMax);

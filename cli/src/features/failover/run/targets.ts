@@ -71,9 +71,9 @@ export class Targets {
     }
     const incompleteCoverage = [...this.#coverage.values()].filter(({ remaining }) => remaining > 0);
     const untested = incompleteCoverage.flatMap(untestedPods);
-    const holders = this.#session.test.isStrict ? await this.#leaseHolders() : [];
+    const leaseHolders = this.#session.test.isStrict ? await this.#leaseHolders() : [];
     const weight = ({ metadata, spec }: Pod): number =>
-      countPodsOnNode(untested, spec?.nodeName) + (holders.includes(metadata.name) ? untested.length : 0);
+      countPodsOnNode(untested, spec?.nodeName) + (leaseHolders.includes(metadata.name) ? untested.length : 0);
     const [victim] = untested
       .filter(({ spec }) => spec?.nodeName !== sparedNode)
       .sort((a, b) => weight(b) - weight(a));
@@ -123,8 +123,8 @@ export class Targets {
     const obstacle = await pollUntilClear(session, async () => {
       const leaderFailures = new Set<string | undefined>();
       selections = await Promise.all(session.test.workloads.map((workload) => this.#selectIn(workload, leaderFailures)));
-      const empty = selections.find(({ workload, pods }) => pods.length === 0 && workloads.includes(workload));
-      if (empty !== undefined) return `no pod of ${workloadText(empty.workload)} is running`;
+      const emptySelection = selections.find(({ workload, pods }) => pods.length === 0 && workloads.includes(workload));
+      if (emptySelection !== undefined) return `no pod of ${workloadText(emptySelection.workload)} is running`;
       if (selections.some(({ candidates }) => candidates.length > 0)) return undefined;
       if (leader !== undefined && leaderFailures.size > 0)
         return `suite.leader succeeded in no pod (${[...leaderFailures].join('; ')})`;

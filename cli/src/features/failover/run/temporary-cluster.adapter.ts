@@ -139,18 +139,18 @@ export class TemporaryCluster {
    */
   async #kubelab(args: readonly string[], warn?: (text: string) => void): Promise<string | undefined> {
     const { node, cliEntry, env } = this.#host;
-    let errors = '';
+    let stderrText = '';
     const onOutput = (bytes: Uint8Array, stream: string) => {
-      if (stream === 'stderr') errors = `${errors}${Buffer.from(bytes)}`.slice(-errorTextMax);
+      if (stream === 'stderr') stderrText = `${stderrText}${Buffer.from(bytes)}`.slice(-errorTextMax);
     };
     const tree = await startProcessTree({ command: [node, cliEntry, ...args], env, onOutput });
     const code = await tree.exited;
     await tree.end(stopGraceMs);
-    for (const [, text = ''] of errors.matchAll(/^(?:note|warning): (.+)$/gm))
+    for (const [, text = ''] of stderrText.matchAll(/^(?:note|warning): (.+)$/gm))
       warn?.(`Cluster: ${text.replace(/ --data .* doctor'/, " doctor'")}`);
     return code === 0
       ? undefined
-      : errors
+      : stderrText
           .split(/^kubelab: /m)
           .at(-1)
           ?.trim() || `exit code ${code}`;

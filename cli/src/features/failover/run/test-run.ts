@@ -73,7 +73,7 @@ export class TestRun {
   }
 
   async #runCases(session: Session, setup: ClusterSetup): Promise<void> {
-    const differences = await setup.check();
+    const clusterDifferences = await setup.check();
     const objects = await setup.prepare();
     const { isTemporary, triesFixes } = this.#options;
     const { logs, evidence } = this;
@@ -88,10 +88,10 @@ export class TestRun {
     if (session.test.client?.warning !== undefined) this.#warn(session.test.client.warning);
     try {
       await this.evidence.record(session, 'setup', async () => {
-        await installation.install().catch((error) => setup.explain(error));
+        await installation.install().catch((error) => setup.rethrowWithHint(error));
         await checkProbe(session);
       });
-      this.#notes.push(...differences);
+      this.#notes.push(...clusterDifferences);
       for (const testCase of session.test.cases) {
         const { run, result } = await runRow(context, testCase);
         this.#results.push(result);

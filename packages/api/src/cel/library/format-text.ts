@@ -61,9 +61,9 @@ const integerVerb =
     throw wrongTypeError(clause, expectedTypes, value);
   };
 
-const hex = integerVerb(16, 'hex', 'integers, byte buffers, and strings');
+const formatHex = integerVerb(16, 'hex', 'integers, byte buffers, and strings');
 
-const doubleVerb =
+const doubleFormatter =
   (clause: string, format: (value: number, precision: number) => string): Verb =>
   (value, precision) => {
     const special = { NaN: Number.NaN, Infinity, '-Infinity': -Infinity }[String(value)];
@@ -77,14 +77,14 @@ const doubleVerb =
 const digitsMax = 100;
 
 /** Like toFixed, but halves are rounded to the even digit, as in Go. */
-function fixed(value: number, precision: number): string {
+function formatFixedPoint(value: number, precision: number): string {
   const places = Math.min(precision, digitsMax);
   const rounded = value.toFixed(places);
   const [, droppedDigits = ''] = new RegExp(`\\.\\d{${places}}(.*)$`).exec(value.toFixed(digitsMax)) ?? [];
   const isHalf = /^50*$/.test(droppedDigits) && Math.abs(value) < 1e21;
   if (!isHalf || Number(rounded.at(-1)) % 2 === 0) return rounded;
-  const exact = value.toFixed(digitsMax).slice(0, places === 0 ? -digitsMax - 1 : places - digitsMax);
-  return exact;
+  const truncatedText = value.toFixed(digitsMax).slice(0, places === 0 ? -digitsMax - 1 : places - digitsMax);
+  return truncatedText;
 }
 
 const verbs: Readonly<Record<string, Verb>> = {
@@ -94,16 +94,16 @@ const verbs: Readonly<Record<string, Verb>> = {
     if (number === undefined) throw wrongTypeError('decimal', 'integers', value);
     return number.toString();
   },
-  f: doubleVerb('fixed-point', fixed),
-  e: doubleVerb('scientific', (value, precision) => {
+  f: doubleFormatter('fixed-point', formatFixedPoint),
+  e: doubleFormatter('scientific', (value, precision) => {
     const [digits = '', power = '0'] = value.toExponential(Math.min(precision, digitsMax)).split('e');
     const size = Math.abs(Number(power));
     return `${digits}\u202f\u00d7\u202f10${superscript(Number(power) < 0 ? '-' : '', size)}`;
   }),
   b: integerVerb(2, 'binary', 'integers and bools'),
   o: integerVerb(8, 'octal', 'integers'),
-  x: hex,
-  X: (value, precision) => hex(value, precision).toUpperCase(),
+  x: formatHex,
+  X: (value, precision) => formatHex(value, precision).toUpperCase(),
 };
 
 const superscriptDigits = '\u2070\u00b9\u00b2\u00b3\u2074\u2075\u2076\u2077\u2078\u2079';

@@ -3,7 +3,7 @@ import { declare, type Library } from '../functions.js';
 import { Duration, durationOf, EvaluationError, isEqual, Uint, type Value } from '../values.js';
 import { int, isLess, uint } from './standard.js';
 
-function extreme(name: string, isBetter: (a: Value, b: Value) => boolean) {
+function createMinOrMax(name: string, isBetter: (a: Value, b: Value) => boolean) {
   return (list: Value[]) => {
     const [first, ...others] = list;
     if (first === undefined) throw new EvaluationError(`${name} called on empty list`);
@@ -21,10 +21,10 @@ const containsAll = (a: readonly Value[], b: readonly Value[]) =>
 export const listLibrary: Library = [
   ...orderedTypes.flatMap((type) => [
     declare(`list<${type}>->isSorted(): bool`, isSorted, listCost),
-    declare(`list<${type}>->min(): ${type}`, extreme('min', isLess), listCost),
+    declare(`list<${type}>->min(): ${type}`, createMinOrMax('min', isLess), listCost),
     declare(
       `list<${type}>->max(): ${type}`,
-      extreme('max', (a, b) => isLess(b, a)),
+      createMinOrMax('max', (a, b) => isLess(b, a)),
       listCost,
     ),
   ]),

@@ -13,7 +13,7 @@ import {
   type Value,
 } from '../values.js';
 
-function element(container: Value, key: Value): Value | undefined {
+function elementAt(container: Value, key: Value): Value | undefined {
   if (container instanceof MapValue) return container.get(key);
   if (!isList(container)) throw noOverload();
   const index = key instanceof Uint ? key.value : key;
@@ -23,7 +23,7 @@ function element(container: Value, key: Value): Value | undefined {
 }
 
 function elementOrError(container: Value, key: Value): Value {
-  const item = element(container, key);
+  const item = elementAt(container, key);
   if (item !== undefined) return item;
   const keyText = key instanceof Uint ? String(key.value) : String(key);
   throw new EvaluationError(`${isList(container) ? 'index out of bounds' : 'no such key'}: ${keyText}`);
@@ -31,7 +31,7 @@ function elementOrError(container: Value, key: Value): Value {
 
 function optionalElement(container: Value, key: Value): Optional {
   const collection = container instanceof Optional ? container.value : container;
-  const item = collection === undefined ? undefined : element(collection, key);
+  const item = collection === undefined ? undefined : elementAt(collection, key);
   return item === undefined ? Optional.none : new Optional(item);
 }
 

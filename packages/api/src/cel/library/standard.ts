@@ -169,7 +169,7 @@ function parseInteger(text: string, type: string, pattern: RegExp): bigint {
   throw new EvaluationError(`type conversion error from 'string' to '${type}'`);
 }
 
-function doubleOf(text: string): number {
+function parseDouble(text: string): number {
   const special: Readonly<Record<string, number>> = { nan: Number.NaN, inf: Infinity, infinity: Infinity };
   const [, sign = '', unsignedText = ''] = /^([+-]?)(.*)$/s.exec(text) ?? [];
   const value =
@@ -222,7 +222,7 @@ const conversions: Library = [
   declare('double(double): double', identity),
   declare('double(int): double', (value: bigint) => Number(value)),
   declare('double(uint): double', ({ value }: Uint) => Number(value)),
-  declare('double(string): double', doubleOf),
+  declare('double(string): double', parseDouble),
   declare('bool(bool): bool', identity),
   declare('bool(string): bool', parseBool),
   declare('string(string): string', identity),

@@ -1,5 +1,5 @@
 import { compilePattern } from '../../values/regex.js';
-import { findCost, joinCost, listCost, readingCost, replaceCost, splitCost } from '../cost.js';
+import { regexFindCost, joinCost, listCost, readingCost, replaceCost, splitCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { EvaluationError } from '../values.js';
 import { formatText } from './format-text.js';
@@ -159,16 +159,16 @@ export const textLibrary: Library = [
   declare(
     'string->find(string): string',
     (text: string, pattern: string) => findMatches(text, pattern, 1)[0] ?? '',
-    findCost,
+    regexFindCost,
   ),
   declare(
     'string->findAll(string): list<string>',
     (text: string, pattern: string) => findMatches(text, pattern, -1),
-    findCost,
+    regexFindCost,
   ),
   declare(
     'string->findAll(string, int): list<string>',
     (text: string, pattern: string, max: bigint) => findMatches(text, pattern, Number(max)),
-    findCost,
+    regexFindCost,
   ),
 ];

@@ -5,8 +5,8 @@ import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, type Format, pathSegment } from '../formats.js';
 import { conditionStatuses } from '../metadata.js';
 
-const decisions = ['Approved', 'Denied'];
-const finalTypes = [...decisions, 'Failed'];
+const decisionTypes = ['Approved', 'Denied'];
+const permanentConditionTypes = [...decisionTypes, 'Failed'];
 
 export const certificateValidator: Validator<CertificateSigningRequest> = {
   nameFormat: pathSegment,
@@ -31,7 +31,7 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
     const error = certificate.text && certificateChainError(certificate.text);
     if (error) certificate.invalid(error, '<certificate data>');
     const conditions = request.at('status').at('conditions');
-    for (const type of decisions) {
+    for (const type of decisionTypes) {
       const [newConditions, oldConditions] = [conditionsOfType(request.value, type), conditionsOfType(old, type)];
       if (newConditions.length > oldConditions.length)
         conditions.forbidden(`updates may not add a condition of type "${type}"`);
@@ -42,8 +42,8 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
   subresource: checkRequestConditions,
 };
 
-function certificateChainError(encoded: string): string | undefined {
-  const blocks = pemBlocks(encoded);
+function certificateChainError(base64Pem: string): string | undefined {
+  const blocks = pemBlocks(base64Pem);
   for (const { type, hasHeaders } of blocks) {
     if (type !== 'CERTIFICATE') return `only CERTIFICATE PEM blocks are allowed, found "${type}"`;
     if (hasHeaders) return 'no PEM block headers are permitted';
@@ -67,7 +67,7 @@ export function checkSigner(signer: Cursor<string>): void {
       for (const detail of format(invalidLabel))
         signer.invalid(`validating label "${invalidLabel}": ${detail}`, text);
   };
-  signer.holding(domain).maxBytes(253);
+  signer.withValue(domain).maxBytes(253);
   checkDnsLabels(domain, dnsLabel);
   if (!domain.includes('.'))
     signer.invalid('should be a domain with at least two segments separated by dots', domain);
@@ -80,12 +80,12 @@ function checkRequestConditions(request: Cursor<CertificateSigningRequest>, old:
   for (const condition of conditions.items()) {
     const type = condition.at('type');
     condition.need('type');
-    condition.need('status')?.oneOf(finalTypes.includes(type.text) ? ['True'] : conditionStatuses);
-    if (decisions.includes(type.text) && decisions.some((other) => other !== type.text && seenTypes.has(other)))
+    condition.need('status')?.oneOf(permanentConditionTypes.includes(type.text) ? ['True'] : conditionStatuses);
+    if (decisionTypes.includes(type.text) && decisionTypes.some((other) => other !== type.text && seenTypes.has(other)))
       type.invalid('Approved and Denied conditions are mutually exclusive');
     type.unique(seenTypes);
   }
-  for (const type of finalTypes)
+  for (const type of permanentConditionTypes)
     if (conditionsOfType(request.value, type).length < conditionsOfType(old, type).length)
       conditions.forbidden(`updates may not remove a condition of type "${type}"`);
 }

@@ -1,5 +1,5 @@
 import type { PriorityClass, RuntimeClass } from '../../generated/types.js';
-import { equalityText } from '../../json/json.js';
+import { canonicalKey } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import { dnsLabel } from '../formats.js';
 import { checkLabels } from '../metadata.js';
@@ -43,13 +43,13 @@ export const priorityClassValidator: Validator<PriorityClass> = {
 
 export const runtimeClassValidator: Validator<RuntimeClass> = {
   check(runtime, old) {
-    runtime.at('handler').format(dnsLabel);
+    runtime.at('handler').checkFormat(dnsLabel);
     checkOverhead(runtime.at('overhead').at('podFixed').reportedAt('overhead'));
     checkLabels(runtime.at('scheduling').at('nodeSelector'));
     const [tolerations, seenTolerations] = [runtime.at('scheduling').at('tolerations'), new Set()];
     tolerations.reportedAt(tolerations, '.tolerations').items().forEach(checkToleration);
     for (const toleration of tolerations.items())
-      toleration.unique(seenTolerations, equalityText({ ...toleration.value, tolerationSeconds: undefined }));
+      toleration.unique(seenTolerations, canonicalKey({ ...toleration.value, tolerationSeconds: undefined }));
     if (old !== undefined) runtime.at('handler').immutable(old.handler);
   },
 };

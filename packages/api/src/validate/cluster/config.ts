@@ -16,10 +16,10 @@ export const configMapValidator: Validator<ConfigMap> = {
     const { data, binaryData } = map.fields;
     if (old?.immutable) checkImmutableFields(map, old, ['immutable', 'data', 'binaryData']);
     for (const [key] of map.at('data').entries()) {
-      key.format(configKey);
+      key.checkFormat(configKey);
       if (getField(binaryData, key.text) !== undefined) key.invalid('duplicate of key present in binaryData');
     }
-    for (const [key] of map.at('binaryData').entries()) key.format(configKey);
+    for (const [key] of map.at('binaryData').entries()) key.checkFormat(configKey);
     map.reportedAt('[]').maxBytes(dataBytesMax, totalBytes(data, 'utf8') + totalBytes(binaryData, 'base64'));
   },
 };
@@ -30,7 +30,7 @@ export const secretValidator: Validator<Secret> = {
     if (old !== undefined) secret.at('type').immutable(old.type);
     if (old?.immutable) checkImmutableFields(secret, old, ['immutable', 'data']);
     const data = secret.at('data');
-    for (const [key] of data.entries()) key.format(configKey);
+    for (const [key] of data.entries()) key.checkFormat(configKey);
     data.maxBytes(dataBytesMax, totalBytes(data.value, 'base64'));
     checkSecretType(secret);
   },
@@ -70,9 +70,9 @@ function checkSecretType(secret: Cursor<Secret>): void {
   }
 }
 
-function checkJsonObject(encoded: Cursor<string>): void {
-  const error = jsonObjectError(Buffer.from(encoded.text, 'base64').toString().trim());
-  if (error !== undefined) encoded.invalid(error, '<secret contents redacted>');
+function checkJsonObject(base64Json: Cursor<string>): void {
+  const error = jsonObjectError(Buffer.from(base64Json.text, 'base64').toString().trim());
+  if (error !== undefined) base64Json.invalid(error, '<secret contents redacted>');
 }
 
 /** Imitates Go's messages, because those of JSON.parse would quote the secret. */

@@ -62,7 +62,7 @@ function checkEvent(event: Cursor<Event>, reporterField: string): void {
   if (eventTime === undefined) return;
   const reporter = event.at('reportingComponent').reportedAt(reporterField);
   if (reporter.text === '') reporter.required();
-  reporter.format(qualifiedName);
+  reporter.checkFormat(qualifiedName);
   for (const name of ['reportingInstance', 'action', 'reason'] as const) checkLength(event.need(name), 128);
   checkLength(event.ifSet('message'), 1024);
 }

@@ -12,9 +12,9 @@ export const limitRangeValidator: Validator<LimitRange> = {
   strictFinalizers: true,
   check(range) {
     const types = new Set();
-    for (const item of range.at('spec').each('limits')) {
+    for (const item of range.at('spec').itemsAt('limits')) {
       const type = item.at('type');
-      if (type.format(qualifiedName) && !/\/|^(Container|PersistentVolumeClaim|Pod)$/.test(type.text))
+      if (type.checkFormat(qualifiedName) && !/\/|^(Container|PersistentVolumeClaim|Pod)$/.test(type.text))
         type.invalid('must be a standard limit type or fully qualified');
       type.unique(types);
       if (type.text !== 'Pod') checkItem(item);
@@ -22,7 +22,7 @@ export const limitRangeValidator: Validator<LimitRange> = {
         for (const listName of ['default', 'defaultRequest'] as const)
           item.ifSet(listName)?.forbidden("may not be specified when `type` is 'Pod'");
         checkItem(
-          item.holding({ ...item.value, type: 'Pod', default: undefined, defaultRequest: undefined }),
+          item.withValue({ ...item.value, type: 'Pod', default: undefined, defaultRequest: undefined }),
         );
       }
     }
@@ -33,7 +33,7 @@ function checkItem(item: Cursor<LimitRangeItem>): void {
   const { type, min, max } = item.fields;
   const resourceNames = resourceListFields.flatMap((listName) => item.at(listName).entries()).map(([name]) => name);
   for (const name of resourceNames)
-    name.format(type === 'Pod' || type === 'Container' ? containerResourceFormat : resourceName);
+    name.checkFormat(type === 'Pod' || type === 'Container' ? containerResourceFormat : resourceName);
   if (type === 'PersistentVolumeClaim' && (min?.storage ?? max?.storage) === undefined)
     item
       .reportedAt(item, '.limits')

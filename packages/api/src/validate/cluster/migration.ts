@@ -12,8 +12,8 @@ export const migrationValidator: Validator<StorageVersionMigration> = {
   strictFinalizers: true,
   check(migration, old) {
     const target = migration.at('spec').at('resource');
-    target.need('resource', 'resource is required')?.format(dnsSubdomain);
-    if (target.fields.group) target.at('group').format(dnsSubdomain);
+    target.need('resource', 'resource is required')?.checkFormat(dnsSubdomain);
+    if (target.fields.group) target.at('group').checkFormat(dnsSubdomain);
     if (old !== undefined) migration.at('spec').immutable(old.spec);
   },
   status(migration, old) {

@@ -9,8 +9,8 @@ export const namespaceValidator: Validator<Namespace> = {
   check(namespace) {
     const finalizers = namespace.at('spec').at('finalizers');
     for (const name of finalizers.items().map((item) => item.reportedAt(finalizers))) {
-      name.format(qualifiedName);
-      name.format(qualifiedFinalizer);
+      name.checkFormat(qualifiedName);
+      name.checkFormat(qualifiedFinalizer);
     }
   },
   status(namespace, old) {

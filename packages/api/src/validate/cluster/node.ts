@@ -14,7 +14,7 @@ export const nodeValidator: Validator<Node> = {
     const spec = node.at('spec');
     checkTaints(spec.at('taints').reportedAt('metadata.taints'));
     checkNodeResources(node.at('status'));
-    checkPodCidrs(spec.at('podCIDRs').holding(podCidrsOf(spec.fields)));
+    checkPodCidrs(spec.at('podCIDRs').withValue(podCidrsOf(spec.fields)));
     if (old === undefined) return;
     const { providerID, externalID } = old.spec ?? {};
     const setOnceText = (name: string) => `node updates may not change ${name} except from "" to valid`;
@@ -27,7 +27,7 @@ export const nodeValidator: Validator<Node> = {
   status(node) {
     checkNodeResources(node.at('status'));
     const seenAddresses = new Set();
-    for (const address of node.at('status').each('addresses'))
+    for (const address of node.at('status').itemsAt('addresses'))
       address.unique(seenAddresses, `${address.fields.type} ${address.fields.address}`);
   },
 };
@@ -40,8 +40,8 @@ function podCidrsOf({ podCIDR = '', podCIDRs = [] }: NodeSpec = {}): string[] {
 function checkTaints(taints: Cursor<Taint[]>): void {
   const seenTaints = new Set<string>();
   for (const taint of taints.items()) {
-    taint.at('key').format(qualifiedName);
-    taint.at('value').format(taintValue);
+    taint.at('key').checkFormat(qualifiedName);
+    taint.at('value').checkFormat(taintValue);
     taint.need('effect')?.oneOf(taintEffects);
     if (repeats(seenTaints, `${taint.fields.key}:${taint.fields.effect}`))
       taint.duplicate(taint.printedValue, 'taints must be unique by key and effect pair');

@@ -85,7 +85,7 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
     spec.need('signerName')?.check(checkSigner);
     spec.ifSet('unverifiedUserAnnotations')?.check(checkUserAnnotations);
     for (const subject of ['pod', 'serviceAccount', 'node'] as const) {
-      spec.at(`${subject}Name`).format(dnsSubdomain);
+      spec.at(`${subject}Name`).checkFormat(dnsSubdomain);
       const uid = spec.at(`${subject}UID`);
       if (uid.text === '') uid.invalid('must not be empty');
       uid.maxBytes(128);

@@ -56,7 +56,7 @@ export const quotaValidator: Validator<ResourceQuota> = {
 
 function checkQuotaAmounts(amounts: Cursor<StringMap>): void {
   for (const [name, amount] of amounts.entries()) {
-    name.format(resourceName);
+    name.checkFormat(resourceName);
     if (!name.text.includes('/') && !isQuotaResource(name.text))
       name.invalid('must be a standard resource for quota');
     checkAmount(name.text, amount);

@@ -10,7 +10,7 @@ export const roleValidator: Validator<ClusterRole> = {
   nameFormat: pathSegment,
   strictFinalizers: true,
   check(role) {
-    for (const rule of role.each('rules')) {
+    for (const rule of role.itemsAt('rules')) {
       const { apiGroups, resources, resourceNames } = rule.fields;
       const urls = rule.ifSet('nonResourceURLs');
       rule.need('verbs', 'verbs must contain at least one value');
@@ -40,11 +40,11 @@ export const roleBindingValidator: Validator<RoleBinding> = {
     const role = binding.at('roleRef');
     role.at('apiGroup').oneOf([rbacGroup]);
     role.at('kind').oneOf(isNamespaced ? ['Role', 'ClusterRole'] : ['ClusterRole']);
-    role.need('name')?.format(pathSegment);
-    for (const subject of binding.each('subjects')) {
+    role.need('name')?.checkFormat(pathSegment);
+    for (const subject of binding.itemsAt('subjects')) {
       const name = subject.need('name');
       if (subject.fields.kind === 'ServiceAccount') {
-        name?.format(dnsSubdomain);
+        name?.checkFormat(dnsSubdomain);
         subject.at('apiGroup').oneOf(['']);
         if (!isNamespaced) subject.need('namespace');
       } else if (subject.at('kind').oneOf(['ServiceAccount', 'User', 'Group']))

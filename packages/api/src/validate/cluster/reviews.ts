@@ -24,12 +24,12 @@ export function reviewSelectorErrors(attributes: ResourceAttributes): FieldError
         'requirements',
         `when ${selector.path} is specified, requirements or rawSelector is required`,
       );
-    for (const requirement of selector.each('requirements')) {
+    for (const requirement of selector.itemsAt('requirements')) {
       if (name === 'fieldSelector') requirement.need('key', 'must be specified');
       if (operators.includes(requirement.at('operator').text)) checkOperator(requirement);
       if (name === 'fieldSelector') continue;
-      requirement.at('key').format(qualifiedName);
-      for (const value of requirement.each('values')) value.format(labelValue);
+      requirement.at('key').checkFormat(qualifiedName);
+      for (const value of requirement.itemsAt('values')) value.checkFormat(labelValue);
     }
   }
   return root.errors;

@@ -27,7 +27,7 @@ import {
   checkList,
   checkPoolName,
   checkRawObject,
-  deviceListMax,
+  entriesMax,
 } from './common.js';
 
 const unknownRequestText =
@@ -84,7 +84,7 @@ function requestNames({ requests = [] }: DeviceClaim = {}): ReadonlySet<string> 
 
 function checkRequestName(name: Cursor<string>, declaredNames: ReadonlySet<string>): void {
   const parts = name.text.split('/');
-  if (parts.length <= 2) for (const part of parts) name.holding(part).format(dnsLabel);
+  if (parts.length <= 2) for (const part of parts) name.withValue(part).checkFormat(dnsLabel);
   if (parts.length > 2 || !declaredNames.has(name.text)) name.invalid(unknownRequestText);
 }
 
@@ -108,22 +108,22 @@ function checkDeviceClaim(claim: Cursor<DeviceClaim>): void {
 }
 
 function checkDeviceRequest(request: Cursor<DeviceRequest>): void {
-  const [exactly, subRequests] = [request.ifSet('exactly'), request.ifSet('firstAvailable')];
+  const [exactRequest, subRequests] = [request.ifSet('exactly'), request.ifSet('firstAvailable')];
   const exactlyOneText = 'exactly one of `exactly` or `firstAvailable` is required';
   const checkSubRequest = (subRequest: Cursor<DeviceSubRequest>) => {
-    subRequest.at('name').format(dnsLabel);
+    subRequest.at('name').checkFormat(dnsLabel);
     checkExactRequest(subRequest);
   };
-  request.at('name').format(dnsLabel);
-  if (exactly && subRequests) request.invalid(`${exactlyOneText}, but multiple fields are set`, null);
-  else if (exactly) checkExactRequest(exactly);
+  request.at('name').checkFormat(dnsLabel);
+  if (exactRequest && subRequests) request.invalid(`${exactlyOneText}, but multiple fields are set`, null);
+  else if (exactRequest) checkExactRequest(exactRequest);
   else if (subRequests)
     checkList(subRequests, checkSubRequest, { max: 8, key: (subRequest) => subRequest.at('name') });
   else request.required(exactlyOneText);
 }
 
 function checkExactRequest(request: Cursor<ExactDeviceRequest>): void {
-  request.need('deviceClassName')?.format(dnsSubdomain);
+  request.need('deviceClassName')?.checkFormat(dnsSubdomain);
   checkList(request.at('selectors'), checkDeviceSelector);
   if (request.fields.allocationMode === 'All')
     request.ifSet('count')?.invalid("must not be specified when allocationMode is 'All'");
@@ -135,7 +135,7 @@ type DeviceName = Pick<AllocatedDeviceStatus, 'driver' | 'pool' | 'device'>;
 function checkDeviceName(device: Cursor<DeviceName>): void {
   checkDriverName(device.at('driver'));
   checkPoolName(device.at('pool'));
-  device.at('device').format(dnsLabel);
+  device.at('device').checkFormat(dnsLabel);
 }
 
 function checkAllocation(allocation: Cursor<AllocationResult>, declaredNames: ReadonlySet<string>): void {
@@ -148,7 +148,7 @@ function checkAllocation(allocation: Cursor<AllocationResult>, declaredNames: Re
     checkRequestNames(configuration.at('requests'), declaredNames);
     checkConfiguration(configuration);
   };
-  checkList(allocation.at('devices').at('config'), checkAllocationConfig, { max: 2 * deviceListMax });
+  checkList(allocation.at('devices').at('config'), checkAllocationConfig, { max: 2 * entriesMax });
   allocation.ifSet('nodeSelector')?.check(checkNodeSelector);
 }
 
@@ -160,7 +160,7 @@ function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
   ];
   // Kubernetes' error prints each part of the device ID as an empty struct.
   const printedDeviceId = { Driver: {}, Pool: {}, Device: {}, ShareID: {} };
-  for (const device of status.each('devices')) {
+  for (const device of status.itemsAt('devices')) {
     checkDeviceName(device);
     if (!allocatedIds.has(idOf(device.fields)))
       device.invalid('must be an allocated device in the claim', printedDeviceId);
@@ -170,7 +170,7 @@ function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
     const network = device.at('networkData');
     network.at('interfaceName').maxBytes(256);
     network.at('hardwareAddress').maxBytes(128);
-    checkList(network.at('ips'), (address) => address.format(interfaceAddress), {
+    checkList(network.at('ips'), (address) => address.checkFormat(interfaceAddress), {
       max: 16,
       key: (address) => address,
     });

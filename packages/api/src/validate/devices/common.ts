@@ -16,7 +16,7 @@ const identifier = regexFormat(
  * The default size limit for lists and maps in these kinds, such as a claim's requests or a device's
  * attributes.
  */
-export const deviceListMax = 32;
+export const entriesMax = 32;
 const rawBytesMax = 10 * 1024;
 
 interface ListRules<T> {
@@ -28,7 +28,7 @@ interface ListRules<T> {
 export function checkList<T>(
   list: Cursor<T[]>,
   check: (item: Cursor<T>) => void,
-  { max = deviceListMax, key }: ListRules<T> = {},
+  { max = entriesMax, key }: ListRules<T> = {},
 ): void {
   const [items, seenKeys] = [list.items(), new Set()];
   for (const item of items) check(item);
@@ -49,14 +49,14 @@ export function checkConfiguration(configuration: Cursor<DeviceClassConfiguratio
 }
 
 export function checkRawObject(raw: Cursor<unknown>): void {
-  if (raw.holding(jsonText(raw.value)).maxBytes(rawBytesMax) && !isObject(raw.value))
+  if (raw.withValue(jsonText(raw.value)).maxBytes(rawBytesMax) && !isObject(raw.value))
     raw.invalid('must be a valid JSON object', '<value omitted>');
 }
 
 export function checkPoolName(name: Cursor<string>): void {
   name.maxBytes(253);
   if (name.text === '') name.required();
-  else for (const part of name.text.split('/')) name.holding(part).format(dnsSubdomain);
+  else for (const part of name.text.split('/')) name.withValue(part).checkFormat(dnsSubdomain);
 }
 
 /** Checks the name of an attribute or a capacity, which may have a domain. */
@@ -64,10 +64,10 @@ export function checkAttributeName(name: Cursor<string>): void {
   const [id = '', domain, ...extraSegments] = name.text.split('/').reverse();
   if (extraSegments.length > 0) return;
   if (domain === '') name.required('the domain must not be empty');
-  else if (domain !== undefined) checkDriverName(name.holding(domain));
+  else if (domain !== undefined) checkDriverName(name.withValue(domain));
   if (id === '') name.required(domain === undefined ? 'name required' : 'the name must not be empty');
   else {
-    name.holding(id).maxBytes(32);
-    name.holding(id).format(identifier);
+    name.withValue(id).maxBytes(32);
+    name.withValue(id).checkFormat(identifier);
   }
 }

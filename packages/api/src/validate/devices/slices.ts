@@ -20,7 +20,7 @@ import {
   checkDeviceSelector,
   checkList,
   checkPoolName,
-  deviceListMax,
+  entriesMax,
 } from './common.js';
 
 const placements = ['nodeName', 'nodeSelector', 'allNodes', 'perDeviceNodeSelection'] as const;
@@ -73,7 +73,7 @@ export const taintRuleValidator: Validator<DeviceTaintRule> = {
     const selector = rule.at('spec').at('deviceSelector');
     selector.ifSet('driver')?.check(checkDriverName);
     selector.ifSet('pool')?.check(checkPoolName);
-    selector.ifSet('device')?.format(dnsLabel);
+    selector.ifSet('device')?.checkFormat(dnsLabel);
     checkTaint(rule.at('spec').at('taint'));
   },
   status(rule) {
@@ -83,15 +83,15 @@ export const taintRuleValidator: Validator<DeviceTaintRule> = {
 };
 
 function checkTaint(taint: Cursor<DeviceTaint>): void {
-  taint.at('key').format(qualifiedName);
-  taint.ifSet('value')?.format(labelValue);
+  taint.at('key').checkFormat(qualifiedName);
+  taint.ifSet('value')?.checkFormat(labelValue);
   taint.need('effect')?.oneOf();
 }
 
 function checkNodeSelection(spec: Cursor<ResourceSliceSpec>): void {
   if (spec.fields.nodeName === '')
     spec.at('nodeName').invalid('must be either unset or set to a non-empty string');
-  else spec.ifSet('nodeName')?.format(dnsSubdomain);
+  else spec.ifSet('nodeName')?.checkFormat(dnsSubdomain);
   spec.ifSet('nodeSelector')?.check(checkNodeSelector);
   const terms = spec.ifSet('nodeSelector')?.at('nodeSelectorTerms');
   if (terms?.length !== 1) terms?.invalid('must have exactly one node selector term');
@@ -103,12 +103,12 @@ function checkNodeSelection(spec: Cursor<ResourceSliceSpec>): void {
 }
 
 function checkDevice(device: Cursor<Device>): void {
-  device.at('name').format(dnsLabel);
+  device.at('name').checkFormat(dnsLabel);
   checkList(device.at('taints'), checkTaint, { max: 16 });
   const [attributes, capacities] = [device.at('attributes'), device.at('capacity')];
   const entryCount = attributes.entries().length + capacities.entries().length;
-  if (entryCount > deviceListMax)
-    device.invalid(`the total number of attributes and capacities must not exceed ${deviceListMax}`, entryCount);
+  if (entryCount > entriesMax)
+    device.invalid(`the total number of attributes and capacities must not exceed ${entriesMax}`, entryCount);
   for (const [name, attribute] of attributes.entries()) {
     checkAttributeName(name.reportedAt(attributes, `[${shortened(name.text)}]`));
     attribute.ifSet('string')?.maxBytes(64);

@@ -14,8 +14,8 @@ export const apiServiceValidator: Validator<APIService> = {
           `must be \`spec.version+"."+spec.group\`: "${version}.${group}"`,
         );
     if (version !== 'v1') spec.need('group', 'only v1 may have an empty group and it better be legacy kube');
-    spec.ifSet('group')?.format(dnsSubdomain);
-    spec.at('version').format(dns1035Label);
+    spec.ifSet('group')?.checkFormat(dnsSubdomain);
+    spec.at('version').checkFormat(dns1035Label);
     spec.at('groupPriorityMinimum').between(1, 20_000, 'must be positive and less than 20000');
     spec.at('versionPriority').between(1, 1000, 'must be positive and less than 1000');
     const service = spec.ifSet('service');

@@ -2,7 +2,7 @@
 // errors and warnings.
 
 import type { CustomResourceDefinition } from '../../generated/types.js';
-import { definitionErrors, formatWarnings, namesErrors } from '../../schema-structural/definition.js';
+import { definitionErrors, unknownFormatWarnings, namesErrors } from '../../schema-structural/definition.js';
 import type { Warner } from '../../warnings/contract.js';
 import type { Validator } from '../contract.js';
 
@@ -17,5 +17,5 @@ export const definitionValidator: Validator<CustomResourceDefinition> = {
 };
 
 export const definitionWarner: Warner<CustomResourceDefinition> = {
-  warnings: ({ value }, old) => formatWarnings(value?.spec, old?.spec),
+  warnings: ({ value }, old) => unknownFormatWarnings(value?.spec, old?.spec),
 };

@@ -38,13 +38,13 @@ export const flowSchemaValidator: Validator<FlowSchema> = {
     spec
       .at('priorityLevelConfiguration')
       .need('name', 'must reference a priority level')
-      ?.format(dnsSubdomain);
-    for (const rule of spec.each('rules')) {
+      ?.checkFormat(dnsSubdomain);
+    for (const rule of spec.itemsAt('rules')) {
       rule.need('subjects', 'subjects must contain at least one value')?.items().forEach(checkSubject);
       if (!rule.fields.resourceRules && !rule.fields.nonResourceRules)
         rule.required('at least one of resourceRules and nonResourceRules has to be non-empty');
-      rule.each('resourceRules').forEach(checkResourceRule);
-      rule.each('nonResourceRules').forEach(checkUrlRule);
+      rule.itemsAt('resourceRules').forEach(checkResourceRule);
+      rule.itemsAt('nonResourceRules').forEach(checkUrlRule);
     }
   },
   status: (schema) => checkFlowStatus(schema.at('status')),
@@ -52,7 +52,7 @@ export const flowSchemaValidator: Validator<FlowSchema> = {
 
 function checkFlowStatus(status: Cursor<FlowSchemaStatus>): void {
   const types = new Set();
-  for (const condition of status.each('conditions')) {
+  for (const condition of status.itemsAt('conditions')) {
     condition.at('type').unique(types);
     condition.need('type');
   }
@@ -64,8 +64,8 @@ function checkSubject(subject: Cursor<FlowcontrolSubject>): void {
   const [kind, field] = subjectField;
   const name = subject.need(field, `${field} is required when subject kind is '${kind}'`)?.need('name');
   if (field === 'serviceAccount') {
-    if (name?.text !== '*') name?.format(dnsSubdomain);
-    subject.ifSet(field)?.need('namespace', 'must specify namespace for service account')?.format(dnsLabel);
+    if (name?.text !== '*') name?.checkFormat(dnsSubdomain);
+    subject.ifSet(field)?.need('namespace', 'must specify namespace for service account')?.checkFormat(dnsLabel);
   }
   for (const [otherKind, otherField] of subjectFields)
     if (otherField !== field)
@@ -87,7 +87,7 @@ function checkResourceRule(rule: Cursor<ResourcePolicyRule>): void {
   if (!rule.fields.clusterScope)
     rule.need('namespaces', 'resource rules that are not cluster scoped must supply at least one namespace');
   if (checkWildcard(rule.at('namespaces'), 'namespaces')) return;
-  for (const name of rule.each('namespaces'))
+  for (const name of rule.itemsAt('namespaces'))
     for (const detail of dnsLabel(name.text))
       name.invalid(`each member of this list must be '*' or a DNS-1123 label; ${detail}`);
 }
@@ -105,7 +105,7 @@ function checkUrlRule(rule: Cursor<NonResourcePolicyRule>): void {
   const urls = rule.need('nonResourceURLs', 'nonResourceURLs must contain at least one value');
   if (urls === undefined || checkWildcard(urls, 'non-resource URLs')) return;
   for (const url of urls.items()) {
-    const violated = urlRules.find(([form]) => form.test(url.text));
+    const violated = urlRules.find(([pattern]) => pattern.test(url.text));
     if (violated !== undefined) url.invalid(violated[1]);
   }
 }
@@ -147,14 +147,14 @@ function checkLimitedLevel(level: Cursor<LimitedPriorityLevelConfiguration>): vo
 
 function checkQueuing(queuing: Cursor<QueuingConfiguration>): void {
   const { queues = 0, handSize = 0 } = queuing.fields;
-  const hand = queuing.at('handSize');
+  const handSizeField = queuing.at('handSize');
   queuing.at('queueLengthLimit').atLeast(1, 'must be positive');
   queuing.at('queues').atLeast(1, 'must be positive');
   queuing.at('queues').atMost(10_000_000, 'must not be greater than 10000000');
-  if (handSize < 1) hand.invalid('must be positive');
-  else if (handSize > queues) hand.invalid(`should not be greater than queues (${queues})`);
+  if (handSize < 1) handSizeField.invalid('must be positive');
+  else if (handSize > queues) handSizeField.invalid(`should not be greater than queues (${queues})`);
   else if (Math.log2(queues) * handSize > hashBits)
-    hand.invalid(
+    handSizeField.invalid(
       `required entropy bits of deckSize ${queues} and handSize ${handSize} should not be greater than ${hashBits}`,
     );
 }

@@ -8,18 +8,18 @@ import { checkSelector } from '../selectors.js';
 
 export function checkRule(rule: Cursor<NamedRuleWithOperations>): void {
   const seenNames = new Set();
-  for (const name of rule.each('resourceNames')) {
-    name.format(pathSegment);
+  for (const name of rule.itemsAt('resourceNames')) {
+    name.checkFormat(pathSegment);
     name.unique(seenNames);
   }
   rule.need('operations');
   checkWildcard(rule.at('operations'), 'operations');
-  for (const operation of rule.each('operations')) operation.oneOf();
+  for (const operation of rule.itemsAt('operations')) operation.oneOf();
   rule.need('apiGroups');
   checkWildcard(rule.at('apiGroups'), 'API groups');
   rule.need('apiVersions');
   checkWildcard(rule.at('apiVersions'), 'API versions');
-  for (const version of rule.each('apiVersions')) if (version.text === '') version.required();
+  for (const version of rule.itemsAt('apiVersions')) if (version.text === '') version.required();
   rule.need('resources')?.check(checkRuleResources);
   rule.ifSet('scope')?.oneOf();
 }
@@ -43,7 +43,7 @@ export function checkMatchResources(match: Cursor<MatchResources>): void {
   match.at('matchPolicy').oneOf();
   checkSelector(match.at('namespaceSelector'));
   checkSelector(match.at('objectSelector'));
-  [...match.each('resourceRules'), ...match.each('excludeResourceRules')].forEach(checkRule);
+  [...match.itemsAt('resourceRules'), ...match.itemsAt('excludeResourceRules')].forEach(checkRule);
 }
 
 /** CEL expressions are not compiled here. The apiserver does that after the object has passed validation. */
@@ -57,7 +57,7 @@ export function checkMatchConditions(conditions: Cursor<MatchCondition[]>): void
   for (const condition of conditions.items()) {
     needExpression(condition.at('expression'));
     const name = condition.need('name');
-    name?.format(qualifiedName);
+    name?.checkFormat(qualifiedName);
     name?.unique(seenNames);
   }
 }

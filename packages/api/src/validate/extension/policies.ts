@@ -22,7 +22,7 @@ import {
   withJoinedErrors,
 } from '../formats.js';
 import { checkConditions } from '../metadata.js';
-import { groupVersion } from '../names.js';
+import { groupVersionFormat } from '../names.js';
 import { checkSelector } from '../selectors.js';
 import { checkMatchConditions, checkMatchResources, needExpression } from './matching.js';
 
@@ -32,7 +32,7 @@ const reservedWords = new Set(
   ),
 );
 /** Only the first character is checked, because the path is merely shown to users. */
-const fieldReference: Format = (path) => {
+const fieldRefFormat: Format = (path) => {
   if (/^[-+\w\s.@$["']/.test(path)) return [];
   const code = path.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
   return [`invalid JSONPath: unrecognized character in action: U+${code} '${path[0]}'`];
@@ -46,13 +46,13 @@ export const validatingPolicyValidator: Validator<ValidatingAdmissionPolicy> = {
     if (!spec.fields.validations && !spec.fields.auditAnnotations)
       for (const name of ['validations', 'auditAnnotations'] as const)
         spec.need(name, 'validations or auditAnnotations must contain at least one item');
-    spec.each('validations').forEach(checkValidation);
+    spec.itemsAt('validations').forEach(checkValidation);
     checkAuditAnnotations(spec.at('auditAnnotations'), policy.fields.metadata?.name);
   },
   status(policy) {
-    for (const warning of policy.at('status').at('typeChecking').each('expressionWarnings')) {
+    for (const warning of policy.at('status').at('typeChecking').itemsAt('expressionWarnings')) {
       warning.need('warning');
-      warning.need('fieldRef')?.format(fieldReference);
+      warning.need('fieldRef')?.checkFormat(fieldRefFormat);
     }
     checkConditions(policy.at('status').at('conditions'));
   },
@@ -62,7 +62,7 @@ export const mutatingPolicyValidator: Validator<MutatingAdmissionPolicy> = {
   check(policy) {
     const spec = policy.at('spec');
     checkPolicy(spec);
-    for (const mutation of spec.each('mutations')) mutation.need('patchType')?.oneOf();
+    for (const mutation of spec.itemsAt('mutations')) mutation.need('patchType')?.oneOf();
     spec.need('reinvocationPolicy')?.oneOf();
   },
 };
@@ -74,7 +74,7 @@ function checkPolicy(spec: Cursor<ValidatingAdmissionPolicySpec>): void {
   constraints?.check(checkMatchResources);
   constraints?.need('resourceRules');
   checkMatchConditions(spec.at('matchConditions'));
-  for (const variable of spec.each('variables')) {
+  for (const variable of spec.itemsAt('variables')) {
     const name = variable.need('name', 'name is not specified');
     if (name !== undefined && (!/^[_a-zA-Z]\w*$/.test(name.text) || reservedWords.has(name.text)))
       name.invalid('must be a valid CEL identifier');
@@ -84,15 +84,15 @@ function checkPolicy(spec: Cursor<ValidatingAdmissionPolicySpec>): void {
 
 function checkParamKind(param: Cursor<ParamKind>): void {
   const apiVersion = param.need('apiVersion');
-  if (apiVersion?.format(groupVersion)) {
+  if (apiVersion?.checkFormat(groupVersionFormat)) {
     const [version, group] = apiVersion.text.split('/').reverse();
-    if (group) apiVersion.holding(group).format(withJoinedErrors(dnsSubdomain));
-    if (version) apiVersion.holding(version).format(withJoinedErrors(dns1035Label));
+    if (group) apiVersion.withValue(group).checkFormat(withJoinedErrors(dnsSubdomain));
+    if (version) apiVersion.withValue(version).checkFormat(withJoinedErrors(dns1035Label));
     else apiVersion.invalid('version must be specified');
   }
   param
     .need('kind')
-    ?.format(
+    ?.checkFormat(
       withJoinedErrors(inAnyCase(dns1035Label), ',', 'may have mixed case, but should otherwise match: '),
     );
 }
@@ -111,7 +111,7 @@ function checkAuditAnnotations(annotations: Cursor<AuditAnnotation[]>, policyNam
   const seenKeys = new Set();
   for (const annotation of annotations.items()) {
     const key = annotation.at('key');
-    if (policyName) key.holding(`${policyName}/${key.text}`).format(qualifiedName);
+    if (policyName) key.withValue(`${policyName}/${key.text}`).checkFormat(qualifiedName);
     else key.invalid('requires metadata.name be non-empty');
     needExpression(annotation.at('valueExpression'), 'valueExpression is not specified');
     key.unique(seenKeys);
@@ -141,14 +141,14 @@ export const validatingBindingValidator: Validator<ValidatingAdmissionPolicyBind
 };
 
 function checkPolicyBinding(spec: Cursor<MutatingAdmissionPolicyBindingSpec>): void {
-  spec.need('policyName')?.format(dnsSubdomain);
+  spec.need('policyName')?.checkFormat(dnsSubdomain);
   spec.ifSet('paramRef')?.check(checkParamRef);
   spec.ifSet('matchResources')?.check(checkMatchResources);
 }
 
 function checkParamRef(param: Cursor<ParamRef>): void {
   const [name, selector] = [param.ifSet('name'), param.ifSet('selector')];
-  name?.format(pathSegment);
+  name?.checkFormat(pathSegment);
   selector?.check(checkSelector);
   if (name && selector)
     for (const field of [name, selector]) field.forbidden('name and selector are mutually exclusive');

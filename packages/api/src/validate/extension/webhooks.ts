@@ -13,7 +13,7 @@ import { checkMatchConditions, checkRule } from './matching.js';
 export const webhooksValidator: Validator<MutatingWebhookConfiguration> = {
   check(configuration) {
     const seenNames = new Set();
-    for (const webhook of configuration.each('webhooks')) {
+    for (const webhook of configuration.itemsAt('webhooks')) {
       checkWebhook(webhook);
       webhook.need('admissionReviewVersions', 'must specify one of v1, v1beta1')?.check(checkReviewVersions);
       if (webhook.fields.name) webhook.at('name').unique(seenNames);
@@ -23,9 +23,9 @@ export const webhooksValidator: Validator<MutatingWebhookConfiguration> = {
 
 function checkWebhook(webhook: Cursor<MutatingWebhook>): void {
   const name = webhook.need('name');
-  if (name?.format(withJoinedErrors(dnsSubdomain)) && name.text.split('.').length < 3)
+  if (name?.checkFormat(withJoinedErrors(dnsSubdomain)) && name.text.split('.').length < 3)
     name.invalid('should be a domain with at least three segments separated by dots');
-  webhook.each('rules').forEach(checkRule);
+  webhook.itemsAt('rules').forEach(checkRule);
   webhook.ifSet('failurePolicy')?.oneOf();
   webhook.ifSet('matchPolicy')?.oneOf();
   (
@@ -44,6 +44,6 @@ function checkReviewVersions(versions: Cursor<string[]>): void {
   const seenVersions = new Set<string>();
   for (const version of versions.items())
     if (repeats(seenVersions, version.text)) version.invalid('duplicate version');
-    else version.format(dns1035Label);
+    else version.checkFormat(dns1035Label);
   if (!seenVersions.has('v1') && !seenVersions.has('v1beta1')) versions.invalid('must include at least one of v1, v1beta1');
 }

@@ -38,11 +38,11 @@ export const strictCidr: Format = (text) =>
 
 /** Checks a legacy IP field, and returns whether it is valid. */
 export function checkIp(address: Cursor<string>): boolean {
-  return address.format(isEnforced(address, 'StrictIPCIDRValidation') ? unambiguousIp : legacyIp);
+  return address.checkFormat(isEnforced(address, 'StrictIPCIDRValidation') ? unambiguousIp : legacyIp);
 }
 
 export function checkCidr(range: Cursor<string>): boolean {
-  return range.format(isEnforced(range, 'StrictIPCIDRValidation') ? unambiguousCidr : legacyCidr);
+  return range.checkFormat(isEnforced(range, 'StrictIPCIDRValidation') ? unambiguousCidr : legacyCidr);
 }
 
 export function serviceName(cluster: Versioned): Format {
@@ -75,7 +75,7 @@ export const notAnIp: Format = (text) =>
   legacyIp(text).length === 0 ? ['must be a DNS name, not an IP address'] : [];
 
 export function checkPort(port: Cursor<number | string>): void {
-  if (typeof port.value === 'string') port.format(portName);
+  if (typeof port.value === 'string') port.checkFormat(portName);
   else port.between(1, 65_535);
 }
 

@@ -20,24 +20,24 @@ const hintsMax = 8;
 
 export const endpointsValidator: Validator<Endpoints> = {
   strictFinalizers: true,
-  check: (endpoints) => endpoints.each('subsets').forEach(checkSubset),
+  check: (endpoints) => endpoints.itemsAt('subsets').forEach(checkSubset),
 };
 
 function checkSubset(subset: Cursor<EndpointSubset>): void {
-  const addresses = [...subset.each('addresses'), ...subset.each('notReadyAddresses')];
+  const addresses = [...subset.itemsAt('addresses'), ...subset.itemsAt('notReadyAddresses')];
   if (addresses.length === 0) subset.required('must specify `addresses` or `notReadyAddresses`');
   for (const address of addresses) {
     address.at('ip').check(checkIp);
-    address.ifSet('hostname')?.format(dnsLabel);
-    address.ifSet('nodeName')?.format(dnsSubdomain);
-    address.at('ip').format(endpointIp);
+    address.ifSet('hostname')?.checkFormat(dnsLabel);
+    address.ifSet('nodeName')?.checkFormat(dnsSubdomain);
+    address.at('ip').checkFormat(endpointIp);
   }
-  const ports = subset.each('ports');
+  const ports = subset.itemsAt('ports');
   for (const port of ports) {
-    (ports.length > 1 ? port.need('name') : port.ifSet('name'))?.format(dnsLabel);
+    (ports.length > 1 ? port.need('name') : port.ifSet('name'))?.checkFormat(dnsLabel);
     checkPort(port.at('port'));
     port.need('protocol')?.oneOf(protocols);
-    port.ifSet('appProtocol')?.format(qualifiedName);
+    port.ifSet('appProtocol')?.checkFormat(qualifiedName);
   }
 }
 
@@ -51,10 +51,10 @@ export const sliceValidator: Validator<EndpointSlice> = {
       for (const endpoint of endpoints.items()) checkEndpoint(endpoint, type.text);
     const seenNames = new Set();
     for (const port of ports.maxItems(slicePortsMax) ? ports.items() : []) {
-      if (port.fields.name) port.at('name').format(dnsLabel);
+      if (port.fields.name) port.at('name').checkFormat(dnsLabel);
       port.at('name').unique(seenNames);
       port.at('protocol').oneOf(protocols);
-      port.ifSet('appProtocol')?.format(qualifiedName);
+      port.ifSet('appProtocol')?.checkFormat(qualifiedName);
     }
     if (old !== undefined) type.immutable(old.addressType);
   },
@@ -62,19 +62,19 @@ export const sliceValidator: Validator<EndpointSlice> = {
 
 function checkEndpoint(endpoint: Cursor<Endpoint>, type: string): void {
   endpoint.need('addresses', 'must contain at least 1 address')?.maxItems(sliceAddressesMax);
-  for (const address of endpoint.each('addresses')) {
-    if (type === 'FQDN') checkFqdn(address.holding(address.text.replace(/\.$/, '')));
+  for (const address of endpoint.itemsAt('addresses')) {
+    if (type === 'FQDN') checkFqdn(address.withValue(address.text.replace(/\.$/, '')));
     else if (
       (type === 'IPv4' || type === 'IPv6') &&
-      (type === 'IPv4' ? checkIp(address) : address.format(strictIp))
+      (type === 'IPv4' ? checkIp(address) : address.checkFormat(strictIp))
     ) {
       if (ipFamilyOf(address.text) !== type)
         address.reportedAt(endpoint, '.addresses').invalid(`must be an ${type} address`);
-      address.format(endpointIp);
+      address.checkFormat(endpointIp);
     }
   }
-  endpoint.ifSet('nodeName')?.format(dnsSubdomain);
-  endpoint.ifSet('hostname')?.format(dnsLabel);
+  endpoint.ifSet('nodeName')?.checkFormat(dnsSubdomain);
+  endpoint.ifSet('hostname')?.checkFormat(dnsLabel);
   const hints = endpoint.ifSet('hints');
   if (hints === undefined) return;
   checkHints(hints.at('forZones'), labelValue);
@@ -83,10 +83,10 @@ function checkEndpoint(endpoint: Cursor<Endpoint>, type: string): void {
 
 function checkFqdn(name: Cursor<string>): void {
   if (name.text === '') name.required();
-  else if (name.format(withJoinedErrors(dnsSubdomain))) {
+  else if (name.checkFormat(withJoinedErrors(dnsSubdomain))) {
     if (!name.text.includes('.'))
       name.invalid('should be a domain with at least two segments separated by dots');
-    else name.text.split('.').every((label) => name.holding(label).format(withJoinedErrors(dnsLabel)));
+    else name.text.split('.').every((label) => name.withValue(label).checkFormat(withJoinedErrors(dnsLabel)));
   }
 }
 
@@ -95,6 +95,6 @@ function checkHints(hints: Cursor<ForZone[]>, format: Format): void {
   const seenNames = new Set();
   for (const hint of hints.items()) {
     hint.at('name').unique(seenNames);
-    hint.at('name').format(format);
+    hint.at('name').checkFormat(format);
   }
 }

@@ -14,7 +14,7 @@ import { checkLoadBalancerIngress } from './service.js';
 
 export const ingressClassKey = 'kubernetes.io/ingress.class';
 
-const hostPattern: Format = (host) => (host.includes('*') ? wildcardDomain(host) : dnsSubdomain(host));
+const hostFormat: Format = (host) => (host.includes('*') ? wildcardDomain(host) : dnsSubdomain(host));
 
 /** Exact and Prefix paths must not contain empty or relative segments. */
 const cleanPathFormat: Format = (path) => [
@@ -31,23 +31,23 @@ export const ingressValidator: Validator<Ingress> = {
     const { rules, defaultBackend, ingressClassName } = spec.fields;
     if (!rules && !defaultBackend) spec.invalid('either `defaultBackend` or `rules` must be specified', null);
     spec.ifSet('defaultBackend')?.check(checkBackend);
-    for (const rule of spec.each('rules')) {
-      rule.ifSet('host')?.format(notAnIp);
-      rule.ifSet('host')?.format(hostPattern);
+    for (const rule of spec.itemsAt('rules')) {
+      rule.ifSet('host')?.checkFormat(notAnIp);
+      rule.ifSet('host')?.checkFormat(hostFormat);
       rule.ifSet('http')?.need('paths')?.items().forEach(checkRoute);
     }
-    for (const tls of spec.each('tls')) {
-      for (const host of tls.each('hosts')) host.format(hostPattern);
-      tls.ifSet('secretName')?.format(dnsSubdomain);
+    for (const tls of spec.itemsAt('tls')) {
+      for (const host of tls.itemsAt('hosts')) host.checkFormat(hostFormat);
+      tls.ifSet('secretName')?.checkFormat(dnsSubdomain);
     }
-    spec.ifSet('ingressClassName')?.format(dnsSubdomain);
+    spec.ifSet('ingressClassName')?.checkFormat(dnsSubdomain);
     if (old !== undefined || ingressClassName === undefined) return;
     const annotation = ingress.at('metadata').at('annotations').ifSet(ingressClassKey);
     annotation
       ?.reportedAt(`annotations.${ingressClassKey}`)
       .immutable(ingressClassName, 'must match `ingressClassName` when both are specified');
   },
-  status: (ingress) => ingress.at('status').at('loadBalancer').each('ingress').forEach(checkLoadBalancerIngress),
+  status: (ingress) => ingress.at('status').at('loadBalancer').itemsAt('ingress').forEach(checkLoadBalancerIngress),
 };
 
 function checkRoute(route: Cursor<HTTPIngressPath>): void {
@@ -60,7 +60,7 @@ function checkRoute(route: Cursor<HTTPIngressPath>): void {
     const isImplementationSpecific = type.text === 'ImplementationSpecific';
     if (!path.text.startsWith('/') && !(isImplementationSpecific && path.text === ''))
       path.invalid('must be an absolute path');
-    if (!isImplementationSpecific) path.format(cleanPathFormat);
+    if (!isImplementationSpecific) path.checkFormat(cleanPathFormat);
   }
   checkBackend(route.at('backend'));
 }
@@ -71,7 +71,7 @@ function checkBackend(backend: Cursor<IngressBackend>): void {
   else if (resource) checkTypedReference(resource);
   else if (service === undefined) backend.invalid('resource or service backend is required', '');
   else {
-    service.need('name')?.format(serviceName(service));
+    service.need('name')?.checkFormat(serviceName(service));
     const [portName, portNumber] = [service.at('port').ifSet('name'), service.at('port').ifSet('number')];
     const port = portName ?? portNumber;
     if (portName && portNumber) backend.invalid('cannot set both port name & port number', '');
@@ -81,9 +81,9 @@ function checkBackend(backend: Cursor<IngressBackend>): void {
 }
 
 function checkTypedReference(reference: Cursor<TypedLocalObjectReference>): void {
-  reference.ifSet('apiGroup')?.format(dnsSubdomain);
-  reference.need('kind')?.format(pathSegment);
-  reference.need('name')?.format(pathSegment);
+  reference.ifSet('apiGroup')?.checkFormat(dnsSubdomain);
+  reference.need('kind')?.checkFormat(pathSegment);
+  reference.need('name')?.checkFormat(pathSegment);
 }
 
 export const ingressClassValidator: Validator<IngressClass> = {
@@ -100,6 +100,6 @@ export const ingressClassValidator: Validator<IngressClass> = {
     const scopeDetail = `\`parameters.scope\` is set to '${scope.text}'`;
     if (!scope.oneOf()) return;
     if (scope.text === 'Cluster') namespace?.forbidden(scopeDetail);
-    else (namespace ?? parameters.need('namespace', scopeDetail))?.format(dnsLabel);
+    else (namespace ?? parameters.need('namespace', scopeDetail))?.checkFormat(dnsLabel);
   },
 };

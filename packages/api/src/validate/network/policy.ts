@@ -10,13 +10,13 @@ export const networkPolicyValidator: Validator<NetworkPolicy> = {
   check(policy) {
     const spec = policy.at('spec');
     checkSelector(spec.at('podSelector'));
-    for (const rule of spec.each('ingress')) {
-      rule.each('ports').forEach(checkPolicyPort);
-      rule.each('from').forEach(checkPeer);
+    for (const rule of spec.itemsAt('ingress')) {
+      rule.itemsAt('ports').forEach(checkPolicyPort);
+      rule.itemsAt('from').forEach(checkPeer);
     }
-    for (const rule of spec.each('egress')) {
-      rule.each('ports').forEach(checkPolicyPort);
-      rule.each('to').forEach(checkPeer);
+    for (const rule of spec.itemsAt('egress')) {
+      rule.itemsAt('ports').forEach(checkPolicyPort);
+      rule.itemsAt('to').forEach(checkPeer);
     }
     const types = spec.at('policyTypes');
     if (types.length > 2) types.invalid('may not specify more than two policyTypes');
@@ -49,7 +49,7 @@ function checkIpBlock(block: Cursor<IPBlock>): void {
   block.need('cidr')?.check(checkCidr);
   const outer = parseCidr(standardCidr(block.at('cidr').text));
   if (outer === undefined) return;
-  for (const except of block.each('except')) {
+  for (const except of block.itemsAt('except')) {
     checkCidr(except);
     const exceptCidr = parseCidr(standardCidr(except.text));
     if (exceptCidr !== undefined && !(containsCidr(outer, exceptCidr) && exceptCidr.prefix > outer.prefix))

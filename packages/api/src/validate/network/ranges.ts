@@ -8,10 +8,10 @@ export const ipAddressValidator: Validator<IPAddress> = {
   strictFinalizers: true,
   check(address, old) {
     const parent = address.at('spec').need('parentRef');
-    parent?.ifSet('group')?.format(dnsSubdomain);
-    parent?.need('resource')?.format(pathSegment);
-    parent?.need('name')?.format(pathSegment);
-    parent?.ifSet('namespace')?.format(pathSegment);
+    parent?.ifSet('group')?.checkFormat(dnsSubdomain);
+    parent?.need('resource')?.checkFormat(pathSegment);
+    parent?.need('name')?.checkFormat(pathSegment);
+    parent?.ifSet('namespace')?.checkFormat(pathSegment);
     if (old !== undefined) address.at('spec').at('parentRef').immutable(old.spec?.parentRef);
   },
 };
@@ -24,7 +24,7 @@ export const serviceCidrValidator: Validator<ServiceCIDR> = {
     spec.need('cidrs', 'at least one CIDR required');
     if (cidrs.length > 2) cidrs.invalid('may only hold up to 2 values', spec.printedValue);
     else {
-      for (const cidr of cidrs.items()) cidr.format(strictCidr);
+      for (const cidr of cidrs.items()) cidr.checkFormat(strictCidr);
       if (
         cidrs.value?.filter((cidr) => legacyCidr(cidr).length === 0).length === 2 &&
         !isDualStack(cidrs.value ?? [])

@@ -2,7 +2,7 @@ import type { FieldError } from '../../contract.js';
 import type { ServiceSpec } from '../../generated/types.js';
 import { deepEqual } from '../../json/json.js';
 import { isIP, standardIp } from '../../values/ip.js';
-import { errorsAt } from '../common.js';
+import { collectErrors } from '../common.js';
 import type { Cursor } from '../cursor.js';
 import { checkIp } from './addresses.js';
 
@@ -26,18 +26,18 @@ export function clusterIpsOf({ clusterIP = '', clusterIPs }: ServiceSpec): strin
  * Service is validated.
  */
 export function serviceFamilyErrors(spec: ServiceSpec): FieldError[] {
-  return errorsAt('spec', spec, checkFamilies);
+  return collectErrors('spec', spec, checkFamilies);
 }
 
 /** Checks `clusterIP`, `clusterIPs`, `ipFamilies` and `ipFamilyPolicy`, and that they agree. */
 export function checkFamilies(spec: Cursor<ServiceSpec>): void {
   const { clusterIP = '', ipFamilies = [] } = spec.fields;
   const addresses = clusterIpsOf(spec.fields);
-  const [clusterIps, seenFamilies] = [spec.at('clusterIPs').holding(addresses), new Set()];
+  const [clusterIps, seenFamilies] = [spec.at('clusterIPs').withValue(addresses), new Set()];
   if (clusterIP === '' && addresses.length > 0)
     clusterIps.invalid('must be empty when `clusterIP` is not specified');
   else if (clusterIP !== '' && addresses[0] !== clusterIP) clusterIps.invalid('first value must match `clusterIP`');
-  for (const family of spec.each('ipFamilies')) {
+  for (const family of spec.itemsAt('ipFamilies')) {
     family.oneOf(['IPv4', 'IPv6']);
     family.unique(seenFamilies);
   }
@@ -83,7 +83,7 @@ export function checkFamilyChanges(spec: Cursor<ServiceSpec>, oldSpec: ServiceSp
         .mustEqual('SingleStack', `must be set to 'SingleStack' when releasing the secondary ${name}`);
   };
   const [addresses, oldAddresses] = [clusterIpsOf(spec.fields), clusterIpsOf(oldSpec)];
-  checkListChange('clusterIP', spec.at('clusterIPs').holding(addresses), oldAddresses);
+  checkListChange('clusterIP', spec.at('clusterIPs').withValue(addresses), oldAddresses);
   if (addresses[0] !== 'None' && oldAddresses[0] !== 'None')
     checkListChange('ipFamily', spec.at('ipFamilies'), oldSpec.ipFamilies);
 }

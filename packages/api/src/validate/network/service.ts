@@ -37,7 +37,7 @@ export const serviceValidator: Validator<Service> = {
         .at('timeoutSeconds')
         .between(1, 86_400, 'must be greater than 0 and less than 86400');
     if (spec.fields.type !== 'ExternalName') checkFamilies(spec);
-    for (const address of spec.each('externalIPs')) if (checkIp(address)) address.format(endpointIp);
+    for (const address of spec.itemsAt('externalIPs')) if (checkIp(address)) address.checkFormat(endpointIp);
     spec.at('type').oneOf(['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']);
     checkPortNumbers(spec);
     checkLoadBalancer(spec, annotations);
@@ -54,8 +54,8 @@ export function checkLoadBalancerIngress(address: Cursor<LoadBalancerIngress>): 
   address.ifSet('ip')?.check(checkIp);
   if (address.fields.ip) address.ifSet('ipMode')?.oneOf(['Proxy', 'VIP']);
   else address.ifSet('ipMode')?.forbidden('may not be specified when `ip` is not set');
-  address.ifSet('hostname')?.format(dnsSubdomain);
-  address.ifSet('hostname')?.format(notAnIp);
+  address.ifSet('hostname')?.checkFormat(dnsSubdomain);
+  address.ifSet('hostname')?.checkFormat(notAnIp);
 }
 
 function checkServiceChanges(spec: Cursor<ServiceSpec>, old: ServiceSpec): void {
@@ -77,9 +77,9 @@ function checkTypeSpecificFields(spec: Cursor<ServiceSpec>): void {
     spec.ifSet('ipFamilyPolicy')?.forbidden(text);
     // A trailing dot is allowed: it marks a fully qualified name.
     spec
-      .holding({ externalName: externalName.replace(/\.$/, '') })
+      .withValue({ externalName: externalName.replace(/\.$/, '') })
       .need('externalName')
-      ?.format(dnsSubdomain);
+      ?.checkFormat(dnsSubdomain);
   } else if (addresses.join() !== 'None') spec.need('ports');
   else if (type === 'NodePort' || type === 'LoadBalancer')
     spec.reportedAt('spec.clusterIPs[0]').invalid(`may not be set to 'None' for ${type} services`, 'None');
@@ -89,17 +89,17 @@ function checkServicePorts(ports: Cursor<ServicePort[]>): void {
   const seenNames = new Set();
   for (const port of ports.items()) {
     const name = ports.length > 1 ? port.need('name') : port.ifSet('name');
-    name?.format(dnsLabel);
+    name?.checkFormat(dnsLabel);
     name?.unique(seenNames);
     checkPort(port.at('port'));
     port.need('protocol')?.oneOf(protocols);
     checkPort(port.at('targetPort'));
-    port.ifSet('appProtocol')?.format(qualifiedName);
+    port.ifSet('appProtocol')?.checkFormat(qualifiedName);
   }
 }
 
 function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
-  const ports = spec.each('ports');
+  const ports = spec.itemsAt('ports');
   const [nodePorts, seenPorts] = [new Set(), new Set()];
   if (spec.fields.type === 'ClusterIP')
     for (const port of ports) port.ifSet('nodePort')?.forbidden("may not be used when `type` is 'ClusterIP'");
@@ -107,7 +107,7 @@ function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
     port.ifSet('nodePort')?.unique(nodePorts, `${port.fields.nodePort}/${port.fields.protocol}`);
   for (const item of ports) {
     const { port, protocol } = item.fields;
-    item.holding({ port, protocol }).unique(seenPorts, `${port}/${protocol}`);
+    item.withValue({ port, protocol }).unique(seenPorts, `${port}/${protocol}`);
   }
 }
 
@@ -117,10 +117,10 @@ function checkLoadBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<String
   const annotation = annotations.ifSet(sourceRangesKey);
   if (!isBalancer) (ranges ?? annotation)?.forbidden(onlyBalancerText);
   const annotationRanges = annotation?.text.trim()
-    ? annotation.text.split(',').map((text) => annotation.holding(text))
+    ? annotation.text.split(',').map((text) => annotation.withValue(text))
     : [];
-  for (const range of ranges?.items() ?? annotationRanges) range.holding(range.text.trim()).check(checkCidr);
-  if (isBalancer) spec.ifSet('loadBalancerClass')?.format(qualifiedName);
+  for (const range of ranges?.items() ?? annotationRanges) range.withValue(range.text.trim()).check(checkCidr);
+  if (isBalancer) spec.ifSet('loadBalancerClass')?.checkFormat(qualifiedName);
   else {
     spec.ifSet('allocateLoadBalancerNodePorts')?.forbidden(onlyBalancerText);
     spec.ifSet('loadBalancerClass')?.forbidden(onlyBalancerText);

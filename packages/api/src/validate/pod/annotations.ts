@@ -40,7 +40,7 @@ export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<P
     if (key === podSeccompKey || key.startsWith(seccompPrefix)) {
       const [field, profile] = [value.reportedAt(annotations, `.${key}`), seccompProfileOf(value.text)];
       if (profile === undefined) field.invalid('must be a valid seccomp profile');
-      else field.holding(profile.localhostProfile).format(descendingPath);
+      else field.withValue(profile.localhostProfile).checkFormat(descendingPath);
     } else if (key.startsWith(appArmorPrefix)) {
       const name = key.slice(appArmorPrefix.length);
       containerNames ??= new Set(allContainers(spec).map(({ fields }) => fields.name));
@@ -72,7 +72,7 @@ export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spe
     checkProfileMatches(
       'apparmor',
       appArmorPrefix + container.fields.name,
-      containerContext.at('appArmorProfile').holding(appArmor),
+      containerContext.at('appArmorProfile').withValue(appArmor),
     );
   }
 }

@@ -9,7 +9,7 @@ import type {
   Toleration,
 } from '../../generated/types.js';
 import { goDifference } from '../../go/difference.js';
-import { deepEqual, equalityText, getField } from '../../json/json.js';
+import { deepEqual, canonicalKey, getField } from '../../json/json.js';
 import type { Cursor } from '../cursor.js';
 import { requiredTerms } from './scheduling.js';
 
@@ -43,11 +43,11 @@ export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): v
     deadline.atMost(activeDeadlineSeconds, 'must be less than or equal to previous value');
   }
   checkRetainedTolerations(spec.at('tolerations'), tolerations);
-  const gates = new Set(schedulingGates?.map(({ name }) => name));
-  for (const name of spec.each('schedulingGates').map((gate) => gate.at('name')))
-    if (!gates.has(name.text))
+  const oldGateNames = new Set(schedulingGates?.map(({ name }) => name));
+  for (const name of spec.itemsAt('schedulingGates').map((gate) => gate.at('name')))
+    if (!oldGateNames.has(name.text))
       name.forbidden(`only deletion is allowed, but found new scheduling gate '${name.text}'`);
-  if (gates.size > 0) {
+  if (oldGateNames.size > 0) {
     checkNodeSelectionNarrowed(spec, old);
     withoutAllowedChanges.nodeSelector = nodeSelector;
     if (!deepEqual(withoutAllowedChanges.affinity?.nodeAffinity, affinity?.nodeAffinity)) {
@@ -57,14 +57,14 @@ export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): v
     }
   }
   if (deepEqual(withoutAllowedChanges, old.value)) return;
-  const difference = goDifference(old.printedValue, spec.holding(withoutAllowedChanges).printedValue);
+  const difference = goDifference(old.printedValue, spec.withValue(withoutAllowedChanges).printedValue);
   // The diff is empty if the specs differ only in fields that an earlier kubelab release stored.
   if (difference !== '')
     spec.forbidden(`pod updates may not change fields other than ${mutableText}\n${difference}`);
 }
 
 function checkRetainedTolerations(tolerations: Cursor<Toleration[]>, old: readonly Toleration[] = []): void {
-  const identity = (toleration: Toleration) => equalityText({ ...toleration, tolerationSeconds: undefined });
+  const identity = (toleration: Toleration) => canonicalKey({ ...toleration, tolerationSeconds: undefined });
   const newIdentities = new Set(tolerations.value?.map(identity));
   if (!old.every((toleration) => newIdentities.has(identity(toleration))))
     tolerations.forbidden('existing toleration can not be modified except its tolerationSeconds');
@@ -105,7 +105,7 @@ function checkNodeSelectionNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>)
 /** Ephemeral containers can be added, but not changed or removed (KEP-277). */
 export function checkEphemeralChanges(list: Cursor<EphemeralContainer[]>, old: Pod): void {
   const byName = new Map(list.items().map((container) => [container.fields.name, container]));
-  for (const oldContainer of list.holding(old.spec?.ephemeralContainers).items()) {
+  for (const oldContainer of list.withValue(old.spec?.ephemeralContainers).items()) {
     const newContainer = byName.get(oldContainer.fields.name);
     const text = `existing ephemeral containers "${oldContainer.fields.name}" may not be`;
     if (newContainer === undefined) list.forbidden(`${text} removed\n`);
@@ -125,7 +125,7 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
     spec.forbidden('Pod running on node without support for resize');
   const canResizeInitContainers = hasFeature(spec, 'InPlacePodVerticalScalingInitContainers');
   const pairs = (['initContainers', 'containers'] as const).flatMap((list) =>
-    spec.each(list).map((container, at) => ({
+    spec.itemsAt(list).map((container, at) => ({
       resources: container.at('resources'),
       oldResources: old.spec?.[list]?.[at]?.resources ?? {},
       keepsPolicy: deepEqual(container.fields.resizePolicy, old.spec?.[list]?.[at]?.resizePolicy),

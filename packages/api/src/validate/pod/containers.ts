@@ -37,7 +37,7 @@ const forbiddenInEphemeral = [
 ] as const;
 
 export function allContainers(spec: Cursor<PodSpec>): Cursor<Container>[] {
-  return [...spec.each('initContainers'), ...spec.each('containers'), ...spec.each('ephemeralContainers')];
+  return [...spec.itemsAt('initContainers'), ...spec.itemsAt('containers'), ...spec.itemsAt('ephemeralContainers')];
 }
 
 export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {
@@ -51,7 +51,7 @@ export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {
     checkHandlers(container, graceSeconds);
   }
   checkHostPorts(containers);
-  for (const container of spec.each('initContainers')) {
+  for (const container of spec.itemsAt('initContainers')) {
     checkContainer(container, pod);
     container.at('name').unique(seenNames);
     // Init containers run one after the other, so they may use the same ports.
@@ -74,14 +74,14 @@ function checkEphemeralContainers(
   const seenNames = new Set(targetableNames);
   for (const container of list.items()) {
     checkContainer(container, pod);
-    container.at('image').format(trimmedImage);
+    container.at('image').checkFormat(trimmedImage);
     container.at('name').unique(seenNames);
     const target = container.ifSet('targetContainerName');
     if (target !== undefined && !targetableNames.has(target.text)) target.notFound();
     for (const name of forbiddenInEphemeral)
       if (name !== 'resources' || Object.keys(container.at(name).fields).length > 0)
         container.ifSet(name)?.forbidden(forbiddenText);
-    for (const mount of container.each('volumeMounts')) {
+    for (const mount of container.itemsAt('volumeMounts')) {
       mount.ifSet('subPath')?.forbidden(forbiddenText);
       mount.ifSet('subPathExpr')?.forbidden(forbiddenText);
     }
@@ -92,7 +92,7 @@ export const trimmedImage: Format = (image) =>
   image === image.trim() ? [] : ['must not have leading or trailing whitespace'];
 
 function checkContainer(container: Cursor<Container>, pod: PodContext): void {
-  container.need('name')?.format(dnsLabel);
+  container.need('name')?.checkFormat(dnsLabel);
   container.need('image');
   container.need('terminationMessagePolicy')?.oneOf(['File', 'FallbackToLogsOnError']);
   container.ifSet('ports')?.check(checkContainerPorts);
@@ -113,7 +113,7 @@ function checkContainerPorts(ports: Cursor<ContainerPort[]>): void {
   const seenNames = new Set();
   for (const port of ports.items()) {
     const [name, containerPort] = [port.ifSet('name'), port.at('containerPort')];
-    if (name?.format(portName)) name.unique(seenNames);
+    if (name?.checkFormat(portName)) name.unique(seenNames);
     if (containerPort.number === 0) containerPort.required();
     else checkPort(containerPort);
     port.ifSet('hostPort')?.check(checkPort);
@@ -124,9 +124,9 @@ function checkContainerPorts(ports: Cursor<ContainerPort[]>): void {
 function checkHostPorts(containers: readonly Cursor<Container>[]): void {
   const seenHostPorts = new Set();
   for (const container of containers)
-    for (const port of container.each('ports')) {
+    for (const port of container.itemsAt('ports')) {
       const { hostPort, hostIP = '', protocol } = port.fields;
-      port.ifSet('hostPort')?.holding(`${protocol}/${hostIP}/${hostPort}`).unique(seenHostPorts);
+      port.ifSet('hostPort')?.withValue(`${protocol}/${hostIP}/${hostPort}`).unique(seenHostPorts);
     }
 }
 
@@ -142,14 +142,14 @@ export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: Read
     const isRepeated = repeats(seenNames, name);
     if (uses.has(name) || (isRepeated && request === undefined)) claim.duplicate(name);
     else {
-      claim.ifSet('request')?.format(dnsLabel);
-      claim.holding(request === undefined ? name : `${name}/${request}`).unique(uses);
+      claim.ifSet('request')?.checkFormat(dnsLabel);
+      claim.withValue(request === undefined ? name : `${name}/${request}`).unique(uses);
     }
     if (podClaims.has(name)) continue;
     const listed =
       podClaims.size > listedClaimsMax ? '' : `: ${[...podClaims].sort().join(', ').slice(0, 1_000)}`;
     const suffix = podClaims.size === 0 ? ' which is empty' : listed;
-    claim.holding(name).notFound(`must be one of the names in pod.spec.resourceClaims${suffix}`);
+    claim.withValue(name).notFound(`must be one of the names in pod.spec.resourceClaims${suffix}`);
   }
 }
 

@@ -62,16 +62,16 @@ const variableName: Format = (name) =>
     : ["a valid environment variable name must consist only of printable ASCII characters other than '='"];
 
 export function checkEnvironment(container: Cursor<Container>): void {
-  for (const variable of container.each('env')) {
-    variable.need('name')?.format(variableName);
+  for (const variable of container.itemsAt('env')) {
+    variable.need('name')?.checkFormat(variableName);
     if (variable.fields.valueFrom !== undefined) checkVariableSource(variable);
   }
-  for (const source of container.each('envFrom')) {
-    source.ifSet('prefix')?.format(variableName);
+  for (const source of container.itemsAt('envFrom')) {
+    source.ifSet('prefix')?.checkFormat(variableName);
     const references = [source.ifSet('configMapRef'), source.ifSet('secretRef')].filter(
       (reference) => reference !== undefined,
     );
-    for (const reference of references) reference.need('name')?.format(asPrefix(dnsSubdomain));
+    for (const reference of references) reference.need('name')?.checkFormat(asPrefix(dnsSubdomain));
     if (references.length === 0)
       container.at('envFrom').invalid('must specify one of: `configMapRef` or `secretRef`', '');
     if (references.length > 1) container.at('envFrom').invalid(severalText, '');
@@ -83,8 +83,8 @@ function checkVariableSource(variable: Cursor<EnvVar>): void {
   source.ifSet('fieldRef')?.check((reference) => checkFieldReference(reference, 'variable'));
   source.ifSet('resourceFieldRef')?.check(checkResourceReference);
   for (const reference of [source.ifSet('configMapKeyRef'), source.ifSet('secretKeyRef')]) {
-    reference?.at('name').format(dnsSubdomain);
-    reference?.need('key')?.format(configKey);
+    reference?.at('name').checkFormat(dnsSubdomain);
+    reference?.need('key')?.checkFormat(configKey);
   }
   source.ifSet('fileKeyRef')?.check(checkFileReference);
   const lastChoices = hasFeature(source, 'EnvFiles') ? ', `secretKeyRef` or `fileKeyRef`' : ' or `secretKeyRef`';
@@ -96,14 +96,14 @@ function checkVariableSource(variable: Cursor<EnvVar>): void {
 }
 
 function checkFileReference(reference: Cursor<FileKeySelector>): void {
-  reference.need('key')?.format(variableName);
-  reference.need('volumeName')?.format(dnsLabel);
-  reference.need('path')?.format(withoutBacksteps);
+  reference.need('key')?.checkFormat(variableName);
+  reference.need('volumeName')?.checkFormat(dnsLabel);
+  reference.need('path')?.checkFormat(withoutBacksteps);
 }
 
 /** The file that a `fileKeyRef` names must be in an emptyDir volume (KEP-3721). */
 export function checkEnvFileVolumes(container: Cursor<Container>, volumes: Volumes): void {
-  for (const variable of container.each('env')) {
+  for (const variable of container.itemsAt('env')) {
     const name = variable.ifSet('valueFrom')?.ifSet('fileKeyRef')?.at('volumeName');
     if (name === undefined) continue;
     const volume = volumes.get(name.text);
@@ -124,10 +124,10 @@ export function checkFieldReference(
   // `spec.host` is a legacy alias of `spec.nodeName`.
   const name = path.text === 'spec.host' ? 'spec.nodeName' : path.text;
   if (apiVersion !== 'v1') reportConversionError(`unsupported pod version: ${apiVersion}`);
-  else if (map === 'metadata.labels') reference.holding(key).format(qualifiedName);
-  else if (map === 'metadata.annotations') reference.holding(key?.toLowerCase()).format(qualifiedName);
+  else if (map === 'metadata.labels') reference.withValue(key).checkFormat(qualifiedName);
+  else if (map === 'metadata.annotations') reference.withValue(key?.toLowerCase()).checkFormat(qualifiedName);
   else if (map !== undefined) reportConversionError(`field label does not support subscript: ${name}`);
-  else if (knownPaths.has(name)) path.holding(name).oneOf(downwardApiPaths[use]);
+  else if (knownPaths.has(name)) path.withValue(name).oneOf(downwardApiPaths[use]);
   else reportConversionError(`field label not supported: ${name}`);
 }
 

@@ -22,10 +22,10 @@ export function checkMounts(container: Cursor<Container>, volumes: Volumes): voi
     if (devicePaths.has(path.text)) path.invalid('must not already exist as a path in volumeDevices');
     // Kubernetes omits the mount's index from the error paths of the following options.
     const options = mount.reportedAt(mountList);
-    options.ifSet('subPath')?.format(descendingPath);
+    options.ifSet('subPath')?.checkFormat(descendingPath);
     if (mount.fields.subPath)
       mount.ifSet('subPathExpr')?.invalid('subPathExpr and subPath are mutually exclusive');
-    options.ifSet('subPathExpr')?.format(descendingPath);
+    options.ifSet('subPathExpr')?.checkFormat(descendingPath);
     const propagation = options.ifSet('mountPropagation');
     propagation?.oneOf(['Bidirectional', 'HostToContainer', 'None']);
     if (propagation?.text === 'Bidirectional' && securityContext?.privileged !== true)
@@ -49,7 +49,7 @@ export function checkBlockDevices(container: Cursor<Container>, volumes: Volumes
   const mounts = new Map(volumeMounts.map(({ name, mountPath }) => [name, mountPath]));
   const mountPaths = new Set(mounts.values());
   const [seenNames, seenPaths] = [new Set<string>(), new Set<string>()];
-  for (const device of container.each('volumeDevices')) {
+  for (const device of container.itemsAt('volumeDevices')) {
     const [name, path] = [device.at('name'), device.at('devicePath')];
     const volume = volumes.get(name.text);
     if (name.text === '') name.required();

@@ -27,7 +27,7 @@ export const podValidator: Validator<Pod> = {
     if (isNewSpec) checkActualPodSpec(pod);
     if (old !== undefined) {
       checkAnnotationChanges(metadata.at('annotations'), old.metadata.annotations);
-      if (isNewSpec) checkSpecChanges(spec, spec.holding(old.spec));
+      if (isNewSpec) checkSpecChanges(spec, spec.withValue(old.spec));
       return;
     }
     spec.ifSet('ephemeralContainers')?.forbidden('cannot be set on create');
@@ -42,12 +42,12 @@ export const podValidator: Validator<Pod> = {
   subresource(pod, old, subresource) {
     const spec = pod.at('spec');
     if (subresource !== 'resize' && subresource !== 'ephemeralcontainers') {
-      spec.ifSet('nodeName')?.format(dnsSubdomain);
+      spec.ifSet('nodeName')?.checkFormat(dnsSubdomain);
       return;
     }
     // validate() also checks the old pod against itself, and ignores the errors that it finds there. This
     // check is skipped in that run, so that its error is never ignored.
-    const reason = pod.value === old ? undefined : unsupportedReason(pod.holding(old), subresource);
+    const reason = pod.value === old ? undefined : unsupportedReason(pod.withValue(old), subresource);
     if (reason !== undefined) return void spec.reportedAt('[]').forbidden(reason);
     checkActualPodSpec(pod);
     if (subresource === 'resize') checkResize(spec, old);
@@ -75,15 +75,15 @@ function unsupportedReason(
 function checkActualPodSpec(pod: Cursor<Pod>): void {
   const spec = pod.at('spec');
   checkPodSpec(spec, pod.fields.metadata?.name);
-  for (const volume of spec.each('volumes')) volume.ifSet('image')?.need('reference');
+  for (const volume of spec.itemsAt('volumes')) volume.ifSet('image')?.need('reference');
   if (!spec.fields.serviceAccountName)
-    for (const volume of spec.each('volumes'))
-      for (const source of volume.at('projected').each('sources'))
+    for (const volume of spec.itemsAt('volumes'))
+      for (const source of volume.at('projected').itemsAt('sources'))
         source
           .ifSet('serviceAccountToken')
           ?.forbidden('must not be specified when serviceAccountName is not set');
   for (const list of ['containers', 'initContainers'] as const)
-    for (const container of spec.each(list)) container.at('image').format(trimmedImage);
+    for (const container of spec.itemsAt(list)) container.at('image').checkFormat(trimmedImage);
 }
 
 export const podTemplateValidator: Validator<PodTemplate> = {

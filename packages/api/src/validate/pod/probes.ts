@@ -7,7 +7,7 @@ type Handler = LifecycleHandler & Pick<Probe, 'grpc'>;
 
 const handlerTypes = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep'] as const;
 export const probeFields = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
-const headerName = regexFormat(
+const headerNameFormat = regexFormat(
   '[-A-Za-z0-9]+',
   "a valid HTTP header must consist of alphanumeric characters or '-'",
   ['X-Header-Name'],
@@ -29,9 +29,9 @@ export function checkHandlers(container: Cursor<Container>, graceSeconds = 30): 
       'successThreshold',
       'failureThreshold',
     );
-    const grace = probe.ifSet('terminationGracePeriodSeconds');
-    grace?.atLeast(1, 'must be greater than 0');
-    if (name === 'readinessProbe') grace?.invalid('must not be set for readinessProbes');
+    const gracePeriod = probe.ifSet('terminationGracePeriodSeconds');
+    gracePeriod?.atLeast(1, 'must be greater than 0');
+    if (name === 'readinessProbe') gracePeriod?.invalid('must not be set for readinessProbes');
     else probe.at('successThreshold').between(1, 1, 'must be 1');
   }
 }
@@ -54,5 +54,5 @@ function checkHttpGet(action: Cursor<HTTPGetAction>): void {
   checkPort(action.at('port'));
   action.at('scheme').oneOf(['HTTP', 'HTTPS']);
   for (const { name } of action.fields.httpHeaders ?? [])
-    action.at('httpHeaders').holding(name).format(headerName);
+    action.at('httpHeaders').withValue(name).checkFormat(headerNameFormat);
 }

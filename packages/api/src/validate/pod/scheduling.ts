@@ -17,13 +17,13 @@ const weightText = 'must be in the range 1-100';
 export function checkAffinity(affinity: Cursor<Affinity>): void {
   const nodeAffinity = affinity.at('nodeAffinity');
   nodeAffinity.ifSet(requiredTerms)?.check(checkNodeSelector);
-  for (const term of nodeAffinity.each(preferredTerms)) {
+  for (const term of nodeAffinity.itemsAt(preferredTerms)) {
     term.at('weight').between(1, 100, weightText);
     checkNodeTerm(term.at('preference'), anyText);
   }
   for (const podAffinity of [affinity.at('podAffinity'), affinity.at('podAntiAffinity')]) {
-    podAffinity.each(requiredTerms).forEach(checkPodAffinityTerm);
-    for (const term of podAffinity.each(preferredTerms)) {
+    podAffinity.itemsAt(requiredTerms).forEach(checkPodAffinityTerm);
+    for (const term of podAffinity.itemsAt(preferredTerms)) {
       term.at('weight').between(1, 100, weightText);
       checkPodAffinityTerm(term.at('podAffinityTerm'));
     }
@@ -33,10 +33,10 @@ export function checkAffinity(affinity: Cursor<Affinity>): void {
 function checkPodAffinityTerm(term: Cursor<PodAffinityTerm>): void {
   checkSelector(term.at('labelSelector'));
   checkSelector(term.at('namespaceSelector'));
-  for (const name of term.each('namespaces')) name.reportedAt(term, '.namespace').format(dnsLabel);
+  for (const name of term.itemsAt('namespaces')) name.reportedAt(term, '.namespace').checkFormat(dnsLabel);
   checkLabelKeys(term);
   term.need('topologyKey', 'can not be empty');
-  term.at('topologyKey').format(qualifiedName);
+  term.at('topologyKey').checkFormat(qualifiedName);
 }
 
 /**
@@ -48,7 +48,7 @@ function checkLabelKeys(term: Cursor<PodAffinityTerm>): void {
   for (const name of ['matchLabelKeys', 'mismatchLabelKeys'] as const)
     if (labelSelector === undefined)
       term.ifSet(name)?.forbidden('must not be specified when labelSelector is not set');
-    else for (const key of term.each(name)) key.format(qualifiedName);
+    else for (const key of term.itemsAt(name)) key.checkFormat(qualifiedName);
   const positions = new Map(matchLabelKeys.map((key, at) => [key, at]));
   const selected = new Set(Object.keys(labelSelector?.matchLabels ?? {}));
   for (const { key } of labelSelector?.matchExpressions ?? [])
@@ -57,7 +57,7 @@ function checkLabelKeys(term: Cursor<PodAffinityTerm>): void {
         .reportedAt(term, `[${positions.get(key)}]`)
         .invalid('exists in both matchLabelKeys and labelSelector', key);
   const mismatched = new Set(mismatchLabelKeys);
-  for (const key of term.each('matchLabelKeys'))
+  for (const key of term.itemsAt('matchLabelKeys'))
     if (mismatched.has(key.text)) key.invalid('exists in both matchLabelKeys and mismatchLabelKeys');
 }
 
@@ -67,15 +67,15 @@ export function checkTopologySpread(list: Cursor<TopologySpreadConstraint[]>): v
   const constraints = list.items();
   const lastOfPair = new Map(constraints.map((constraint) => [pairOf(constraint), constraint]));
   for (const constraint of constraints) {
-    const [action, domains] = [constraint.at('whenUnsatisfiable'), constraint.ifSet('minDomains')];
+    const [action, minDomains] = [constraint.at('whenUnsatisfiable'), constraint.ifSet('minDomains')];
     constraint.at('maxSkew').atLeast(1, 'must be greater than zero');
     constraint.need('topologyKey', 'can not be empty');
     action.oneOf(['DoNotSchedule', 'ScheduleAnyway']);
     if (lastOfPair.get(pairOf(constraint)) !== constraint)
       constraint.reportedAt(constraint, '.{topologyKey, whenUnsatisfiable}').duplicate(pairOf(constraint));
-    domains?.atLeast(1, 'must be greater than zero');
+    minDomains?.atLeast(1, 'must be greater than zero');
     if (action.text !== 'DoNotSchedule')
-      domains?.invalid(`can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ${action.text}`);
+      minDomains?.invalid(`can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ${action.text}`);
     constraint.ifSet('nodeAffinityPolicy')?.oneOf(['Honor', 'Ignore']);
     constraint.ifSet('nodeTaintsPolicy')?.oneOf(['Honor', 'Ignore']);
     checkLabelKeys(constraint);
@@ -86,14 +86,14 @@ export function checkTopologySpread(list: Cursor<TopologySpreadConstraint[]>): v
 export function checkToleration(toleration: Cursor<Toleration>): void {
   const { key, value, effect, tolerationSeconds } = toleration.fields;
   const operator = toleration.at('operator');
-  toleration.ifSet('key')?.format(qualifiedName);
+  toleration.ifSet('key')?.checkFormat(qualifiedName);
   if (key === undefined && operator.text !== 'Exists')
     operator.invalid(
       'operator must be Exists when `key` is empty, which means "match all values and all keys"',
     );
   if (tolerationSeconds !== undefined && effect !== 'NoExecute')
     toleration.at('effect').invalid("effect must be 'NoExecute' when `tolerationSeconds` is set");
-  if (operator.text === 'Equal' || operator.text === '') operator.holding(value).format(taintValue);
+  if (operator.text === 'Equal' || operator.text === '') operator.withValue(value).checkFormat(taintValue);
   else if (operator.oneOf(['Equal', 'Exists']) && value !== undefined)
     operator.invalid("value must be empty when `operator` is 'Exists'", value);
   toleration.ifSet('effect')?.oneOf(taintEffects);

@@ -22,7 +22,7 @@ export function checkUserOrGroupId(id: Cursor<number>): void {
 export function checkPodSecurity(spec: Cursor<PodSpec>): void {
   const context = spec.at('securityContext');
   for (const name of ['fsGroup', 'runAsUser', 'runAsGroup'] as const) context.ifSet(name)?.check(checkUserOrGroupId);
-  context.each('supplementalGroups').forEach(checkUserOrGroupId);
+  context.itemsAt('supplementalGroups').forEach(checkUserOrGroupId);
   if (spec.fields.shareProcessNamespace === true && spec.fields.hostPID === true)
     context
       .reportedAt(context, '.shareProcessNamespace')
@@ -55,7 +55,7 @@ function checkSeccomp(profile: Cursor<SeccompProfile>): void {
   if (profile.fields.type !== 'Localhost')
     path?.invalid('can only be set when seccomp type is Localhost', profile.printedValue);
   else if (path === undefined) profile.need('localhostProfile', 'must be set when seccomp type is Localhost');
-  else path.format(descendingPath);
+  else path.checkFormat(descendingPath);
 }
 
 function checkAppArmor(profile: Cursor<AppArmorProfile>): void {

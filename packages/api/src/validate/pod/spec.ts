@@ -45,25 +45,25 @@ export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
   checkPodSecurity(spec);
   spec.ifSet('affinity')?.check(checkAffinity);
   checkDns(spec);
-  for (const gate of spec.each('readinessGates')) gate.at('conditionType').format(qualifiedName);
+  for (const gate of spec.itemsAt('readinessGates')) gate.at('conditionType').checkFormat(qualifiedName);
   spec.ifSet('schedulingGates')?.check(checkSchedulingGates);
   spec.ifSet('topologySpreadConstraints')?.check(checkTopologySpread);
   checkHostProcesses(spec, containers);
   if (spec.fields.hostUsers === false) checkUserNamespace(spec, containers);
   spec.ifSet('hostnameOverride')?.maxBytes(64);
-  spec.ifSet('hostnameOverride')?.format(dnsSubdomain);
-  spec.ifSet('serviceAccountName')?.format(dnsSubdomain);
-  spec.ifSet('nodeName')?.format(dnsSubdomain);
+  spec.ifSet('hostnameOverride')?.checkFormat(dnsSubdomain);
+  spec.ifSet('serviceAccountName')?.checkFormat(dnsSubdomain);
+  spec.ifSet('nodeName')?.checkFormat(dnsSubdomain);
   spec.ifSet('activeDeadlineSeconds')?.between(1, 2 ** 31 - 1);
-  spec.ifSet('hostname')?.format(dnsLabel);
-  spec.ifSet('subdomain')?.format(dnsLabel);
-  spec.each('tolerations').forEach(checkToleration);
-  for (const alias of spec.each('hostAliases')) {
+  spec.ifSet('hostname')?.checkFormat(dnsLabel);
+  spec.ifSet('subdomain')?.checkFormat(dnsLabel);
+  spec.itemsAt('tolerations').forEach(checkToleration);
+  for (const alias of spec.itemsAt('hostAliases')) {
     alias.at('ip').check(checkIp);
-    for (const name of alias.each('hostnames')) name.format(dnsSubdomain);
+    for (const name of alias.itemsAt('hostnames')) name.checkFormat(dnsSubdomain);
   }
-  spec.ifSet('priorityClassName')?.format(dnsSubdomain);
-  spec.ifSet('runtimeClassName')?.format(dnsSubdomain);
+  spec.ifSet('priorityClassName')?.checkFormat(dnsSubdomain);
+  spec.ifSet('runtimeClassName')?.checkFormat(dnsSubdomain);
   if (spec.fields.preemptionPolicy !== undefined) spec.need('preemptionPolicy')?.oneOf(preemptionPolicies);
   spec.ifSet('overhead')?.check(checkOverhead);
   if (spec.fields.os !== undefined) checkOperatingSystem(spec, containers);
@@ -72,7 +72,7 @@ export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
 function checkPodClaims(claims: Cursor<PodResourceClaim[]>): void {
   const seenNames = new Set();
   for (const claim of claims.items()) {
-    if (claim.need('name')?.unique(seenNames)) claim.at('name').format(dnsLabel);
+    if (claim.need('name')?.unique(seenNames)) claim.at('name').checkFormat(dnsLabel);
     const [claimName, template] = [
       claim.ifSet('resourceClaimName'),
       claim.ifSet('resourceClaimTemplateName'),
@@ -81,8 +81,8 @@ function checkPodClaims(claims: Cursor<PodResourceClaim[]>): void {
       claim.invalid('at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified');
     if (!claimName && !template)
       claim.invalid('must specify one of: `resourceClaimName`, `resourceClaimTemplateName`');
-    claimName?.format(dnsSubdomain);
-    template?.format(dnsSubdomain);
+    claimName?.checkFormat(dnsSubdomain);
+    template?.checkFormat(dnsSubdomain);
   }
 }
 
@@ -98,7 +98,7 @@ function checkPodResources(spec: Cursor<PodSpec>): void {
   }
   resources.ifSet('claims')?.forbidden('claims may not be set for Resources at pod-level');
   checkRequirements(resources, (name) => {
-    if (name.format(resourceName) && !isPodLevelResource(name.text))
+    if (name.checkFormat(resourceName) && !isPodLevelResource(name.text))
       name.unsupported(['cpu', 'hugepages-', 'memory']);
   });
   checkUsedClaims(resources.at('claims'), new Set(spec.fields.resourceClaims?.map(({ name }) => name)));
@@ -110,7 +110,7 @@ function checkPodResources(spec: Cursor<PodSpec>): void {
         amount.invalid(`must be greater than or equal to aggregate container ${list} of ${sum}`);
     }
   }
-  for (const [at, container] of spec.each('containers').entries())
+  for (const [at, container] of spec.itemsAt('containers').entries())
     for (const [name, amount] of container.at('resources').at('limits').entries()) {
       const limit = getField(resources.fields.limits, name.text);
       if (limit !== undefined && compareQuantities(amount.text, limit) > 0)
@@ -121,7 +121,7 @@ function checkPodResources(spec: Cursor<PodSpec>): void {
 }
 
 function checkHostNetwork(spec: Cursor<PodSpec>): void {
-  for (const port of spec.each('containers').flatMap((container) => container.each('ports')))
+  for (const port of spec.itemsAt('containers').flatMap((container) => container.itemsAt('ports')))
     port
       .ifSet('hostPort')
       ?.immutable(port.fields.containerPort, 'must match `containerPort` when `hostNetwork` is true');
@@ -143,15 +143,15 @@ function checkDns(spec: Cursor<PodSpec>): void {
   if ((searches.value ?? []).join(' ').length > 2048)
     searches.invalid('must not have more than 2048 characters (including spaces) in the search list');
   for (const search of searches.items())
-    if (search.text !== '.') search.holding(search.text.replace(/\.$/, '')).format(searchDomain);
-  for (const option of config.each('options')) if (!option.fields.name) option.required('must not be empty');
+    if (search.text !== '.') search.withValue(search.text.replace(/\.$/, '')).checkFormat(searchDomain);
+  for (const option of config.itemsAt('options')) if (!option.fields.name) option.required('must not be empty');
 }
 
 function checkSchedulingGates(gates: Cursor<PodSchedulingGate[]>): void {
   const seenNames = new Set();
   for (const gate of gates.items()) {
     const name = gate.at('name').reportedAt(gate);
-    name.format(qualifiedName);
+    name.checkFormat(qualifiedName);
     name.unique(seenNames);
   }
 }

@@ -9,11 +9,11 @@ import { checkUserOrGroupId } from './security.js';
 const statusLists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const;
 
 export function checkPodStatus(status: Cursor<PodStatus>, old: Pod): void {
-  for (const condition of status.each('conditions')) {
-    condition.at('type').reportedAt(condition, '.Type').format(qualifiedName);
+  for (const condition of status.itemsAt('conditions')) {
+    condition.at('type').reportedAt(condition, '.Type').checkFormat(qualifiedName);
     condition.ifSet('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
   }
-  status.ifSet('nominatedNodeName')?.format(dnsSubdomain);
+  status.ifSet('nominatedNodeName')?.checkFormat(dnsSubdomain);
   status.ifSet('observedGeneration')?.atLeast(0, 'must be a non-negative integer');
   const qos = status.at('qosClass');
   // An earlier kubelab release may have stored a QoS class that differs from the one kubelets compute.
@@ -22,13 +22,13 @@ export function checkPodStatus(status: Cursor<PodStatus>, old: Pod): void {
   checkRestarts(status, old);
   status.ifSet('resourceClaimStatuses')?.check((claims) => checkClaimStatuses(claims, old));
   status.ifSet('podIPs')?.check(checkPodAddresses);
-  status.each('hostIPs')[0]?.at('ip').immutable(status.at('hostIP').text, 'must be equal to `hostIP`');
+  status.itemsAt('hostIPs')[0]?.at('ip').immutable(status.at('hostIP').text, 'must be equal to `hostIP`');
   status.ifSet('hostIPs')?.check(checkPodAddresses);
   for (const list of statusLists)
-    for (const container of status.each(list)) {
+    for (const container of status.itemsAt(list)) {
       const user = container.ifSet('user')?.ifSet('linux');
       if (user !== undefined)
-        [user.at('uid'), user.at('gid'), ...user.each('supplementalGroups')].forEach(checkUserOrGroupId);
+        [user.at('uid'), user.at('gid'), ...user.itemsAt('supplementalGroups')].forEach(checkUserOrGroupId);
     }
 }
 
@@ -43,7 +43,7 @@ function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
   if (rules.some(({ action }) => action === 'RestartAllContainers')) return;
   const containersByName = new Map(old.spec?.containers.map((container) => [container.name, container]));
   const exitCodes = new Map(terminated.map(({ name, state }) => [name, state?.terminated?.exitCode]));
-  for (const containerStatus of status.each('containerStatuses')) {
+  for (const containerStatus of status.itemsAt('containerStatuses')) {
     const { name = '', state } = containerStatus.fields;
     if (!exitCodes.has(name) || state?.terminated !== undefined) continue;
     const {
@@ -65,7 +65,7 @@ function checkClaimStatuses(claims: Cursor<PodResourceClaimStatus[]>, { spec }: 
     const name = claim.at('name');
     if (!claimNames.has(name.text)) name.invalid('must match the name of an entry in `spec.resourceClaims`');
     name.unique(seenNames);
-    claim.ifSet('resourceClaimName')?.reportedAt(name).format(dnsSubdomain);
+    claim.ifSet('resourceClaimName')?.reportedAt(name).checkFormat(dnsSubdomain);
   }
 }
 

@@ -24,7 +24,7 @@ import { checkFieldReference, checkResourceReference } from './environment.js';
 import type { Volumes } from './mounts.js';
 
 /** A relative path in a volume. Names that begin with `..` are reserved for the kubelet. */
-const filePath: Format = (path) =>
+const filePathFormat: Format = (path) =>
   /^\.\.(?!\/)/.test(path) ? [...descendingPath(path), "must not start with '..'"] : descendingPath(path);
 
 /**
@@ -39,7 +39,7 @@ const sourceChecks: SourceChecks<Volume> = {
   hostPath: sharedSources.hostPath,
   gitRepo: (source) => {
     source.need('repository');
-    source.at('directory').format(descendingPath);
+    source.at('directory').checkFormat(descendingPath);
   },
   gcePersistentDisk: sharedSources.gcePersistentDisk,
   awsElasticBlockStore: sharedSources.awsElasticBlockStore,
@@ -61,7 +61,7 @@ const sourceChecks: SourceChecks<Volume> = {
   quobyte: sharedSources.quobyte,
   downwardAPI: (source) => {
     source.ifSet('defaultMode')?.check(checkMode);
-    for (const item of source.each('items')) checkDownwardFile(item.reportedAt(source));
+    for (const item of source.itemsAt('items')) checkDownwardFile(item.reportedAt(source));
   },
   fc: sharedSources.fc,
   flexVolume: sharedSources.flexVolume,
@@ -79,7 +79,7 @@ const sourceChecks: SourceChecks<Volume> = {
   scaleIO: requireFields('gateway', 'system', 'volumeName'),
   csi: (source) => {
     checkDriverName(source.at('driver'));
-    source.ifSet('nodePublishSecretRef')?.need('name')?.reportedAt(source, '.name').format(dnsSubdomain);
+    source.ifSet('nodePublishSecretRef')?.need('name')?.reportedAt(source, '.name').checkFormat(dnsSubdomain);
   },
   ephemeral: (source) => source.need('volumeClaimTemplate')?.check(checkClaimTemplate),
   image: (source) => source.ifSet('pullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']),
@@ -103,7 +103,7 @@ export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined
       if (podName && name.text && volume.fields.ephemeral)
         for (const detail of dnsSubdomain(ephemeralPvcName(name.text)))
           name.invalid(`PVC name "${ephemeralPvcName(name.text)}": ${detail}`);
-      volume.need('name')?.format(dnsLabel);
+      volume.need('name')?.checkFormat(dnsLabel);
       if (valid.has(name.text)) name.duplicate();
     });
     if (isValid && volume.value !== undefined) valid.set(name.text, volume.value);
@@ -120,12 +120,12 @@ function checkMode(mode: Cursor<number>): void {
 
 function checkFilePath(path: Cursor<string>): void {
   if (path.text === '') path.required();
-  else path.format(filePath);
+  else path.checkFormat(filePathFormat);
 }
 
 function checkKeyItems(source: Cursor<Pick<ConfigMapVolumeSource, 'defaultMode' | 'items'>>): void {
   source.ifSet('defaultMode')?.check(checkMode);
-  source.each('items').forEach(checkKeyFile);
+  source.itemsAt('items').forEach(checkKeyFile);
 }
 
 function checkKeyFile(file: Cursor<KeyToPath>): void {
@@ -154,15 +154,15 @@ function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
   const checkUniquePath = ({ path = '' }, printedValue = path) => {
     if (path !== '' && repeats(seenPaths, path)) projected.invalid('conflicting duplicate paths', printedValue);
   };
-  for (const source of projected.each('sources')) {
+  for (const source of projected.itemsAt('sources')) {
     for (const keySource of [source.ifSet('secret'), source.ifSet('configMap')]) {
       keySource?.need('name');
-      for (const file of keySource?.each('items') ?? []) {
+      for (const file of keySource?.itemsAt('items') ?? []) {
         checkKeyFile(file);
         checkUniquePath(file.fields, keySource?.fields.name ?? '');
       }
     }
-    for (const file of source.ifSet('downwardAPI')?.each('items') ?? []) {
+    for (const file of source.ifSet('downwardAPI')?.itemsAt('items') ?? []) {
       checkDownwardFile(file.reportedAt(source, '.downwardAPI'));
       checkUniquePath(file.fields);
     }

@@ -8,7 +8,7 @@ import type { Cursor } from '../cursor.js';
 import { dnsSubdomain, type Format } from '../formats.js';
 
 const netBiosDomain = /^[^\\/:*?"<>|.][^\\/:*?"<>|]{0,14}$/;
-const dnsDomain = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?(\.[a-z\d]([a-z\d-]{0,61}[a-z\d])?)*$/i;
+const dnsDomainPattern = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?(\.[a-z\d]([a-z\d-]{0,61}[a-z\d])?)*$/i;
 
 const windowsUser: Format = (name) => {
   const [user = '', domain, ...extraParts] = name.split('\\').reverse();
@@ -18,7 +18,7 @@ const windowsUser: Format = (name) => {
   const rules = [
     [(domain ?? '').length >= 256, 'Domain length must be under 256 characters'],
     [
-      domain !== undefined && !netBiosDomain.test(domain) && !dnsDomain.test(domain),
+      domain !== undefined && !netBiosDomain.test(domain) && !dnsDomainPattern.test(domain),
       "Domain doesn't match the NetBios nor the DNS format",
     ],
     [user === '', 'User cannot be empty'],
@@ -30,12 +30,12 @@ const windowsUser: Format = (name) => {
 };
 
 export function checkWindowsOptions(options: Cursor<WindowsSecurityContextOptions>): void {
-  options.ifSet('gmsaCredentialSpecName')?.format(dnsSubdomain);
+  options.ifSet('gmsaCredentialSpecName')?.checkFormat(dnsSubdomain);
   const credentials = options.at('gmsaCredentialSpec');
   if (credentials.value === '') credentials.invalid('gmsaCredentialSpec cannot be an empty string');
   if (credentials.text.length > 64 * 1024)
     credentials.invalid('gmsaCredentialSpec size must be under 64 KiB');
-  options.ifSet('runAsUserName')?.format(windowsUser);
+  options.ifSet('runAsUserName')?.checkFormat(windowsUser);
 }
 
 export function checkHostProcesses(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {

@@ -42,7 +42,7 @@ export const pvcValidator: Validator<PersistentVolumeClaim> = {
 };
 
 function checkResourceName(name: Cursor<string>): boolean {
-  return name.format(qualifiedName) && (!isNativeResource(name.text) || name.oneOf(['storage']));
+  return name.checkFormat(qualifiedName) && (!isNativeResource(name.text) || name.oneOf(['storage']));
 }
 
 export function checkStorageQuantity(amount: Cursor<string>): void {
@@ -66,8 +66,8 @@ export function checkClaimSpec(spec: Cursor<PersistentVolumeClaimSpec>): void {
   spec.need('accessModes', 'at least 1 access mode is required');
   checkSelector(spec.at('selector'));
   checkAccessModes(spec.at('accessModes'));
-  spec.at('resources').at('requests').reportedAt(spec, '.resources').need('storage')?.format(positiveAmount);
-  if (storageClassName) spec.at('storageClassName').format(dnsSubdomain);
+  spec.at('resources').at('requests').reportedAt(spec, '.resources').need('storage')?.checkFormat(positiveAmount);
+  if (storageClassName) spec.at('storageClassName').checkFormat(dnsSubdomain);
   spec.ifSet('volumeMode')?.oneOf();
   spec.ifSet('dataSource')?.check(checkDataSource);
   spec.ifSet('dataSourceRef')?.check(checkDataSource);
@@ -76,17 +76,17 @@ export function checkClaimSpec(spec: Cursor<PersistentVolumeClaimSpec>): void {
     spec.invalid('may not be specified when dataSourceRef.namespace is specified', {});
   else if (dataSource && dataSourceRef && !deepEqual(dataSource, { ...dataSourceRef, namespace: undefined }))
     spec.invalid('must match dataSourceRef', {});
-  if (volumeAttributesClassName) spec.at('volumeAttributesClassName').format(dnsSubdomain);
+  if (volumeAttributesClassName) spec.at('volumeAttributesClassName').checkFormat(dnsSubdomain);
 }
 
 function checkDataSource(source: Cursor<TypedObjectReference>): void {
   const { apiGroup, kind = '', namespace } = source.fields;
   source.need('name');
   source.need('kind');
-  if (apiGroup) source.at('apiGroup').format(dnsSubdomain);
+  if (apiGroup) source.at('apiGroup').checkFormat(dnsSubdomain);
   else if (kind !== 'PersistentVolumeClaim')
     source.invalid("must be 'PersistentVolumeClaim' when referencing the default apiGroup", kind);
-  if (namespace) source.at('namespace').format(dnsLabel);
+  if (namespace) source.at('namespace').checkFormat(dnsLabel);
 }
 
 /**
@@ -104,7 +104,7 @@ function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: Persistent
   if (setsClass) oldSpec.storageClassName = newSpec.storageClassName;
   if (!setsClass || annotation.value !== undefined)
     annotation
-      .holding(annotation.text)
+      .withValue(annotation.text)
       .reportedAt(`metadata.annotations.${classAnnotation}`)
       .immutable(oldAnnotation ?? '');
   const [size = '0', oldSize = '0'] = [newSpec, oldSpec].map(({ resources }) => resources?.requests?.storage);
@@ -115,7 +115,7 @@ function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: Persistent
   if (!deepEqual(newSpec, oldSpec)) {
     const text =
       'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
-    spec.forbidden(`${text}\n${goDifference(spec.holding(oldSpec).printedValue, spec.holding(newSpec).printedValue)}`);
+    spec.forbidden(`${text}\n${goDifference(spec.withValue(oldSpec).printedValue, spec.withValue(newSpec).printedValue)}`);
   }
   if (
     compareQuantities(size, oldSize) < 0 &&

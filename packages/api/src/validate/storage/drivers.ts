@@ -55,7 +55,7 @@ function forbidChanges<T>(object: Cursor<T>, old: T, fieldNames: readonly (keyof
 
 /** A provisioner name must be a qualified name, ignoring case. */
 function checkProvisioner(name: Cursor<string>): void {
-  name.holding(name.text.toLowerCase()).format(qualifiedName);
+  name.withValue(name.text.toLowerCase()).checkFormat(qualifiedName);
 }
 
 function checkParameters(parameters: Cursor<StringMap>): void {
@@ -74,7 +74,7 @@ function checkTopologies(terms: Cursor<TopologySelectorTerm[]>): void {
     for (const expression of expressions.items()) {
       const seenValues = new Set();
       for (const value of expression.need('values')?.items() ?? []) value.unique(seenValues);
-      expression.at('key').format(qualifiedName);
+      expression.at('key').checkFormat(qualifiedName);
       expression.at('key').unique(seenKeys);
     }
     // Terms that differ only in the order of their keys or values are duplicates.
@@ -94,7 +94,7 @@ export const driverValidator: Validator<CSIDriver> = {
       .ifSet('nodeAllocatableUpdatePeriodSeconds')
       ?.atLeast(10, 'must be greater than or equal to 10 seconds');
     const seenAudiences = new Set();
-    for (const request of spec.each('tokenRequests'))
+    for (const request of spec.itemsAt('tokenRequests'))
       if (request.at('audience').unique(seenAudiences))
         request.ifSet('expirationSeconds')?.check(checkTokenLifetime);
     const modes = spec.at('volumeLifecycleModes');
@@ -117,10 +117,10 @@ export const csiNodeValidator: Validator<CSINode> = {
       driver.at('allocatable').nonNegative('count');
       driver.at('name').unique(seenNames);
       const seenKeys = new Set();
-      for (const key of driver.each('topologyKeys').map((item) => item.reportedAt(driver))) {
+      for (const key of driver.itemsAt('topologyKeys').map((item) => item.reportedAt(driver))) {
         if (key.text === '') key.required();
         key.unique(seenKeys);
-        key.format(qualifiedName);
+        key.checkFormat(qualifiedName);
       }
     }
     // An existing driver entry is immutable, except for `allocatable` if the feature is enabled. `mutable`
@@ -128,8 +128,8 @@ export const csiNodeValidator: Validator<CSINode> = {
     const oldDrivers = new Map(old?.spec.drivers.map((driver) => [driver.name, driver]));
     const mutable = hasFeature(node, 'MutableCSINodeAllocatableCount') ? { allocatable: undefined } : {};
     for (const driver of drivers.items()) {
-      const fixed = driver.holding({ ...driver.value, ...mutable }).reportedAt(drivers);
-      fixed.immutable({ ...(oldDrivers.get(driver.at('name').text) ?? driver.value), ...mutable });
+      const immutablePart = driver.withValue({ ...driver.value, ...mutable }).reportedAt(drivers);
+      immutablePart.immutable({ ...(oldDrivers.get(driver.at('name').text) ?? driver.value), ...mutable });
     }
   },
 };
@@ -138,8 +138,8 @@ export const capacityValidator: Validator<CSIStorageCapacity> = {
   strictFinalizers: true,
   check(capacity, old) {
     checkSelector(capacity.at('nodeTopology'));
-    capacity.at('storageClassName').format(dnsSubdomain);
-    capacity.ifSet('capacity')?.format(nonNegativeAmount);
+    capacity.at('storageClassName').checkFormat(dnsSubdomain);
+    capacity.ifSet('capacity')?.checkFormat(nonNegativeAmount);
     if (old === undefined) return;
     capacity.at('nodeTopology').immutable(old.nodeTopology);
     capacity.at('storageClassName').immutable(old.storageClassName);
@@ -158,11 +158,11 @@ export const attachmentValidator: Validator<VolumeAttachment> = {
     else if (inline) checkInlineVolume(inline);
     else if (name) source.need('persistentVolumeName', 'must specify non empty persistentVolumeName');
     else source.required(text);
-    spec.at('nodeName').format(dnsSubdomain);
+    spec.at('nodeName').checkFormat(dnsSubdomain);
     if (old !== undefined) spec.immutable(old.spec);
     else {
       checkDriverName(spec.at('attacher'));
-      name?.format(dnsSubdomain);
+      name?.checkFormat(dnsSubdomain);
     }
   },
   status(attachment) {

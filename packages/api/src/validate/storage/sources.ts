@@ -58,7 +58,7 @@ const azureDiskUriFormats = {
 export const sharedSources = {
   hostPath: (source) => {
     if (source.need('path') === undefined) return;
-    source.at('path').format(withoutBacksteps);
+    source.at('path').checkFormat(withoutBacksteps);
     source.ifSet('type')?.oneOf();
   },
   gcePersistentDisk: (source) => {
@@ -112,8 +112,8 @@ export const sharedSources = {
     if (!source.fields.diskURI?.startsWith(prefix)) source.at('diskURI').unsupported([prefix + uriTemplate]);
   },
   storageos: (source) => {
-    source.need('volumeName')?.format(dnsLabel);
-    source.ifSet('volumeNamespace')?.format(dnsLabel);
+    source.need('volumeName')?.checkFormat(dnsLabel);
+    source.ifSet('volumeNamespace')?.checkFormat(dnsLabel);
     source.ifSet('secretRef')?.need('name');
   },
 } satisfies SourceChecks<Volume>;
@@ -122,15 +122,15 @@ const iscsiName = /^(iqn\.\d{4}-\d{2}\.[-.a-zA-Z\d]+:[^,;*&$|\s]+|eui.[a-zA-Z\d]
 
 /** `prefixText` is the error message for an iSCSI name with an unknown prefix. */
 export function checkIscsi(source: Cursor<ISCSIVolumeSource>, prefixText: string): void {
-  const format: Format = (name) => {
+  const nameFormat: Format = (name) => {
     if (iscsiName.test(name)) return [];
     return [/^(iqn|eui|naa)/.test(name) ? 'must be valid format' : prefixText];
   };
   source.need('targetPortal');
-  source.need('iqn')?.format(format);
+  source.need('iqn')?.checkFormat(nameFormat);
   source.at('lun').between(0, 255);
   if (source.fields.chapAuthDiscovery || source.fields.chapAuthSession) source.need('secretRef');
-  source.ifSet('initiatorName')?.reportedAt(source, '.initiatorname').format(format);
+  source.ifSet('initiatorName')?.reportedAt(source, '.initiatorname').checkFormat(nameFormat);
 }
 
 /** The volume name and the target portal together form the iSCSI interface name, whose length is limited. */

@@ -1,6 +1,6 @@
 import type { PersistentVolume, PersistentVolumeSpec, VolumeNodeAffinity } from '../../generated/types.js';
 import { goDifference } from '../../go/difference.js';
-import { goStruct } from '../../go/values.js';
+import { toGoStruct } from '../../go/values.js';
 import { deepClone, deepEqual } from '../../json/json.js';
 import { betaLabels } from '../../values/beta-labels.js';
 import type { Validator } from '../contract.js';
@@ -36,7 +36,7 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
     const namespace = source.ifSet('endpointsNamespace');
     if (namespace?.text === '')
       namespace.invalid('if the endpointnamespace is set, it must be a valid namespace name');
-    else namespace?.format(dnsLabel);
+    else namespace?.checkFormat(dnsLabel);
   },
   flocker: sharedSources.flocker,
   nfs: sharedSources.nfs,
@@ -63,7 +63,7 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
   azureDisk: sharedSources.azureDisk,
   scaleIO: requireFields('gateway', 'system', 'volumeName'),
   local: (source, spec) => {
-    source.need('path')?.format(withoutBacksteps);
+    source.need('path')?.checkFormat(withoutBacksteps);
     spec.need('nodeAffinity', 'Local volume requires node affinity');
   },
   storageos: (source) => {
@@ -75,8 +75,8 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
     source.need('volumeHandle');
     for (const operation of ['controllerPublish', 'controllerExpand', 'nodePublish', 'nodeExpand'] as const) {
       const secret = source.ifSet(`${operation}SecretRef`);
-      secret?.need('name')?.format(dnsSubdomain);
-      secret?.need('namespace')?.format(dnsLabel);
+      secret?.need('name')?.checkFormat(dnsSubdomain);
+      secret?.need('namespace')?.checkFormat(dnsLabel);
     }
   },
 };
@@ -104,7 +104,7 @@ export const volumeValidator: Validator<PersistentVolume> = {
       spec.fields.persistentVolumeReclaimPolicy === 'Recycle'
     )
       spec.at('persistentVolumeReclaimPolicy').forbidden("may not be 'recycle' for a hostPath mount of '/'");
-    spec.ifSet('storageClassName')?.format(dnsSubdomain);
+    spec.ifSet('storageClassName')?.checkFormat(dnsSubdomain);
     spec.ifSet('volumeMode')?.oneOf();
     checkAttributesClass(spec);
     if (old !== undefined) checkVolumeChanges(spec, old.spec ?? {});
@@ -117,7 +117,7 @@ function checkSources(spec: Cursor<PersistentVolumeSpec>): void {
   const hasEarlierSource = sourceNames.slice(0, sourceNames.indexOf('flexVolume')).some((name) => name in spec.fields);
   const { flexVolume: _flexVolume, ...otherFields } = spec.fields;
 
-  checkSource(hasEarlierSource ? spec.holding(otherFields) : spec);
+  checkSource(hasEarlierSource ? spec.withValue(otherFields) : spec);
   if (hasEarlierSource) spec.ifSet('flexVolume')?.check(sharedSources.flexVolume);
 }
 
@@ -126,13 +126,13 @@ function checkCapacity(capacity: Cursor<StringMap>): void {
   if (Object.keys(capacity.fields).join() !== 'storage') capacity.unsupported(['storage']);
   for (const [, amount] of capacity.entries()) {
     checkStorageQuantity(amount);
-    amount.format(positiveAmount);
+    amount.checkFormat(positiveAmount);
   }
 }
 
 function checkAttributesClass(spec: Cursor<PersistentVolumeSpec>): void {
   if (spec.fields.volumeAttributesClassName === undefined) return;
-  spec.need('volumeAttributesClassName', 'an empty string is disallowed')?.format(dnsSubdomain);
+  spec.need('volumeAttributesClassName', 'an empty string is disallowed')?.checkFormat(dnsSubdomain);
   spec.need('csi', 'has to be specified when using volumeAttributesClassName');
 }
 
@@ -142,7 +142,7 @@ function checkVolumeChanges(spec: Cursor<PersistentVolumeSpec>, old: PersistentV
   // existed.
   if (old.csi?.controllerExpandSecretRef === undefined) delete updated.csi?.controllerExpandSecretRef;
   const sourceOf = (value: PersistentVolumeSpec) =>
-    goStruct('io.k8s.api.core.v1.PersistentVolumeSpec', { ...value }, 'core.v1.PersistentVolumeSource');
+    toGoStruct('io.k8s.api.core.v1.PersistentVolumeSpec', { ...value }, 'core.v1.PersistentVolumeSource');
   const difference = goDifference(sourceOf(old), sourceOf(updated));
   const field = 'spec.persistentvolumesource';
   if (difference !== '')

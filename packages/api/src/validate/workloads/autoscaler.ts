@@ -10,7 +10,7 @@ import { quantityValue } from '../../values/quantity.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { dnsLabel, pathSegment } from '../formats.js';
-import { groupVersion } from '../names.js';
+import { groupVersionFormat } from '../names.js';
 import { containerResourceFormat, nonNegativeAmount } from '../resources.js';
 
 export const autoscalerValidator: Validator<HorizontalPodAutoscaler> = {
@@ -25,7 +25,7 @@ export const autoscalerValidator: Validator<HorizontalPodAutoscaler> = {
     checkReference(target);
     if (target.fields.kind !== 'ReplicationController' && /^\/?[^/]*$/.test(target.at('apiVersion').text))
       target.at('apiVersion').invalid('apiVersion must specify API group');
-    spec.each('metrics').forEach(checkMetric);
+    spec.itemsAt('metrics').forEach(checkMetric);
     if (minReplicas === 0 && !metrics.some(({ type }) => type === 'Object' || type === 'External'))
       spec
         .at('metrics')
@@ -37,9 +37,9 @@ export const autoscalerValidator: Validator<HorizontalPodAutoscaler> = {
 };
 
 function checkReference(reference: Cursor<CrossVersionObjectReference>): void {
-  reference.need('kind')?.format(pathSegment);
-  reference.need('name')?.format(pathSegment);
-  reference.at('apiVersion').format(groupVersion);
+  reference.need('kind')?.checkFormat(pathSegment);
+  reference.need('name')?.checkFormat(pathSegment);
+  reference.at('apiVersion').checkFormat(groupVersionFormat);
 }
 
 const sourceNames = ['object', 'external', 'pods', 'resource', 'containerResource'] as const;
@@ -53,20 +53,20 @@ function checkMetric(metric: Cursor<MetricSpec>): void {
   if (firstSource === 'resource' || firstSource === 'containerResource') checkResourceMetric(metric, firstSource);
   else if (firstSource !== undefined) checkCustomMetric(metric, firstSource);
   // Kubernetes reports an unknown type twice.
-  const expected = type.oneOf()
+  const expectedSource = type.oneOf()
     ? sourceNames.find((sourceName) => sourceName.toLowerCase() === type.text.toLowerCase())
     : undefined;
-  if (expected !== undefined) metric.need(expected, 'must populate information for the given metric source');
+  if (expectedSource !== undefined) metric.need(expectedSource, 'must populate information for the given metric source');
   if (present.length > 1)
     for (const sourceName of present)
-      if (sourceName !== expected) metric.at(sourceName).forbidden('must populate the given metric source only');
+      if (sourceName !== expectedSource) metric.at(sourceName).forbidden('must populate the given metric source only');
 }
 
 function checkResourceMetric(metric: Cursor<MetricSpec>, sourceName: 'resource' | 'containerResource'): void {
   const resource = metric.at(sourceName).need('name', 'must specify a resource name');
   if (sourceName === 'containerResource') {
-    resource?.format(containerResourceFormat);
-    metric.at(sourceName).need('container', 'must specify a container')?.format(dnsLabel);
+    resource?.checkFormat(containerResourceFormat);
+    metric.at(sourceName).need('container', 'must specify a container')?.checkFormat(dnsLabel);
   }
   const target = metric.at(sourceName).at('target');
   checkTarget(target);
@@ -84,7 +84,7 @@ const missingTargetMessages = {
 
 function checkCustomMetric(metric: Cursor<MetricSpec>, sourceName: keyof typeof missingTargetMessages): void {
   if (sourceName === 'object') checkReference(metric.at(sourceName).at('describedObject'));
-  metric.at(sourceName).at('metric').need('name', 'must specify a metric name')?.format(pathSegment);
+  metric.at(sourceName).at('metric').need('name', 'must specify a metric name')?.checkFormat(pathSegment);
   const target = metric.at(sourceName).at('target');
   checkTarget(target);
   if (sourceName === 'pods' || target.fields.value === undefined) target.need('averageValue', missingTargetMessages[sourceName]);
@@ -111,5 +111,5 @@ function checkScalingRules(rules: Cursor<HPAScalingRules>): void {
     policy.at('periodSeconds').atLeast(1, 'must be greater than zero');
     policy.at('periodSeconds').atMost(1_800);
   }
-  rules.ifSet('tolerance')?.format(nonNegativeAmount);
+  rules.ifSet('tolerance')?.checkFormat(nonNegativeAmount);
 }

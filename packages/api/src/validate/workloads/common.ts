@@ -12,7 +12,7 @@ const percentage = regexFormat(
 
 /** Checks a number of pods, or a percentage of them. */
 export function checkIntOrPercent(amount: Cursor<number | string>): void {
-  if (typeof amount.value === 'string') amount.format(percentage);
+  if (typeof amount.value === 'string') amount.checkFormat(percentage);
   else amount.atLeast(0);
 }
 

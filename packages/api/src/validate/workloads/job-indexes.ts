@@ -7,15 +7,15 @@ function parseIndexes(text: string, completions: number): Interval[] | string {
   const intervals: Interval[] = [];
   let previousEnd = -1;
   for (const part of text.split(',')) {
-    const [low = '', high, ...extraParts] = part.split('-');
+    const [low = '', toText, ...extraParts] = part.split('-');
     if (extraParts.length > 0)
       return `the fragment "${part}" violates the requirement that an index interval can have at most two parts separated by '-'`;
-    for (const bound of [low, ...(high === undefined ? [] : [high])])
+    for (const bound of [low, ...(toText === undefined ? [] : [toText])])
       if (!/^\d+$/.test(bound)) return `cannot convert string to integer for index: "${bound}"`;
-    const [from, to] = [Number(low), Number(high ?? low)];
+    const [from, to] = [Number(low), Number(toText ?? low)];
     for (const index of [from, to]) if (index >= completions) return `too large index: "${index}"`;
     if (from <= previousEnd) return `non-increasing order, previous: ${previousEnd}, current: ${from}`;
-    if (high !== undefined && to <= from) return `non-increasing order, previous: ${from}, current: ${to}`;
+    if (toText !== undefined && to <= from) return `non-increasing order, previous: ${from}, current: ${to}`;
     intervals.push([from, to]);
     previousEnd = to;
   }

@@ -18,8 +18,8 @@ export function checkFailurePolicy(spec: Cursor<JobSpec>): void {
       rule.at('action').invalid('requires the backoffLimitPerIndex to be set');
     if (onExitCodes !== undefined) checkExitCodes(rule.at('onExitCodes'), spec.at('template').at('spec'));
     rule.at('onPodConditions').maxItems(rulesMax);
-    for (const pattern of rule.each('onPodConditions')) {
-      pattern.at('type').format(qualifiedName);
+    for (const pattern of rule.itemsAt('onPodConditions')) {
+      pattern.at('type').checkFormat(qualifiedName);
       pattern.need('status', 'valid values: ["False" "True" "Unknown"]')?.oneOf();
     }
     if (onExitCodes && onPodConditions)

@@ -18,7 +18,7 @@ export function checkJobStatus(job: Cursor<Job>, old: Job): void {
   const [status, spec] = [job.at('status'), job.at('spec').fields];
   status.nonNegative('active', 'succeeded', 'failed', 'ready', 'terminating');
   const [uncounted, seenUids] = [status.at('uncountedTerminatedPods'), new Set()];
-  for (const uid of [...uncounted.each('succeeded'), ...uncounted.each('failed')])
+  for (const uid of [...uncounted.itemsAt('succeeded'), ...uncounted.itemsAt('failed')])
     if (uid.text === '') uid.invalid('must not be empty');
     else uid.unique(seenUids);
   checkTerminalConditions(status);

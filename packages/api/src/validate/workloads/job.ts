@@ -65,8 +65,8 @@ function checkGeneratedSelector(
   metadata: Partial<ObjectMeta>,
   old: Job | undefined,
 ): void {
-  const [labels, expected] = [spec.at('template').at('metadata').at('labels'), generatedJobLabels(metadata)];
-  for (const [key, value] of Object.entries(expected)) {
+  const [labels, expectedLabels] = [spec.at('template').at('metadata').at('labels'), generatedJobLabels(metadata)];
+  for (const [key, value] of Object.entries(expectedLabels)) {
     // Jobs from before Kubernetes 1.27 lack the batch.kubernetes.io/ labels.
     if (old !== undefined && key.includes('/') && old.spec?.template.metadata?.labels?.[key] === undefined)
       continue;
@@ -74,7 +74,7 @@ function checkGeneratedSelector(
     if (label.value === undefined) label.required(`must be '${value}'`);
     else if (label.value !== value) label.invalid(`must be '${value}'`, labels.printedValue);
   }
-  if (!matchesSelector(spec.at('selector').fields, expected))
+  if (!matchesSelector(spec.at('selector').fields, expectedLabels))
     spec.at('selector').invalid('`selector` not auto-generated');
 }
 
@@ -143,7 +143,7 @@ function checkJobChanges(spec: Cursor<JobSpec>, { spec: old, status }: Job): voi
     !status?.active &&
     status?.conditions?.some((condition) => condition.type === 'Suspended' && condition.status === 'True');
   const isIdle = old?.suspend === true && (status?.startTime === undefined || hasStopped);
-  if (!isIdle || !deepEqual(immutablePart(template), immutablePart(template.holding(old.template))))
+  if (!isIdle || !deepEqual(immutablePart(template), immutablePart(template.withValue(old.template))))
     template.immutable(old?.template);
   for (const name of [
     'completionMode',
@@ -181,9 +181,9 @@ export const cronJobValidator: Validator<CronJob> = {
   strictFinalizers: true,
   check(cronJob) {
     const [spec, name] = [cronJob.at('spec'), cronJob.at('metadata').at('name')];
-    spec.need('schedule')?.format(cronScheduleFormat);
+    spec.need('schedule')?.checkFormat(cronScheduleFormat);
     spec.nonNegative('startingDeadlineSeconds');
-    spec.ifSet('timeZone')?.format((zone) => [timeZoneError(zone) ?? []].flat());
+    spec.ifSet('timeZone')?.checkFormat((zone) => [timeZoneError(zone) ?? []].flat());
     spec.at('concurrencyPolicy').oneOf();
     const job = spec.at('jobTemplate').at('spec');
     checkJobSpec(job);

@@ -89,10 +89,10 @@ export const statefulSetValidator: Validator<StatefulSet> = {
     for (const name of ['whenDeleted', 'whenScaled'] as const)
       spec.at('persistentVolumeClaimRetentionPolicy').at(name).oneOf(['Retain', 'Delete']);
     if (old === undefined)
-      for (const claim of spec.each('volumeClaimTemplates')) checkClaimSpec(claim.at('spec'));
+      for (const claim of spec.itemsAt('volumeClaimTemplates')) checkClaimSpec(claim.at('spec'));
     spec.nonNegative('replicas', 'minReadySeconds');
     spec.at('ordinals').nonNegative('start');
-    if (old === undefined && spec.fields.serviceName) spec.at('serviceName').format(dnsLabel);
+    if (old === undefined && spec.fields.serviceName) spec.at('serviceName').checkFormat(dnsLabel);
     checkStatefulTemplate(spec);
     if (old !== undefined && immutableFields.some((name) => !deepEqual(spec.fields[name], old.spec?.[name])))
       spec.forbidden(immutableText);
@@ -142,7 +142,7 @@ function checkStatefulTemplate(spec: Cursor<StatefulSetSpec>): void {
       subdomain: undefined,
     };
     checkSelectorMatchesTemplate(selector.value, template);
-    checkPodTemplate(template.holding({ ...template.value, spec: podSpec }));
+    checkPodTemplate(template.withValue({ ...template.value, spec: podSpec }));
   } else selector.invalid('');
   checkLongRunningTemplate(template, 'StatefulSet');
 }

@@ -123,13 +123,13 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     const namespace = kind.namespaced ? (paramRef.namespace ?? object.metadata.namespace ?? '') : '';
     if (kind.namespaced && namespace === '')
       return 'cannot use namespaced paramRef in policy binding that matches cluster-scoped resources';
-    const paramObjects = await this.#find(kind, namespace, paramRef);
+    const paramObjects = await this.#findParams(kind, namespace, paramRef);
     if (paramObjects.length > 0) return paramObjects;
     if (paramRef.parameterNotFoundAction === 'Allow') return [];
     return 'no params found for policy binding with `Deny` parameterNotFoundAction';
   }
 
-  async #find(
+  async #findParams(
     kind: KindInfo,
     namespace: string,
     { name, selector }: ParamRef,

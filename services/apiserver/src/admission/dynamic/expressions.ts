@@ -95,11 +95,11 @@ export class Expressions {
   }
 
   /**
-   * Like check(), but allows only the variables and fields in `declared`. Use this stricter check only for
+   * Like check(), but allows only the variables and fields in `declarations`. Use this stricter check only for
    * new expressions, because already stored expressions might not pass.
    */
-  checkStrictly(expression: string, expectedType: ResultType, declared: CelDeclarations): void {
-    this.#parse(expression, new CelEnvironment({ variables: declared, hasPatches: this.#hasPatches }));
+  checkStrictly(expression: string, expectedType: ResultType, declarations: CelDeclarations): void {
+    this.#parse(expression, new CelEnvironment({ variables: declarations, hasPatches: this.#hasPatches }));
     this.check(expression, expectedType);
   }
 

@@ -15,7 +15,7 @@ type Labels = Readonly<Record<string, string>>;
 /** The criteria by which webhooks and policies select requests. */
 export interface MatchCriteria {
   readonly rules: readonly (RuleWithOperations | NamedRuleWithOperations)[];
-  readonly excluded?: readonly NamedRuleWithOperations[];
+  readonly excludedRules?: readonly NamedRuleWithOperations[];
   readonly matchPolicy: string | undefined;
   readonly namespaceSelector: MatchResources['namespaceSelector'];
   readonly objectSelector: MatchResources['objectSelector'];
@@ -26,7 +26,7 @@ export function matchCriteriaOf(resources: MatchResources): MatchCriteria {
   const rules = resourceRules ?? [
     { operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*/*'] },
   ];
-  return { rules, excluded: excludeResourceRules ?? [], matchPolicy, namespaceSelector, objectSelector };
+  return { rules, excludedRules: excludeResourceRules ?? [], matchPolicy, namespaceSelector, objectSelector };
 }
 
 export interface MatchLookups {
@@ -57,7 +57,7 @@ export async function selectedKind(
     return undefined;
   };
   const kind = matched(criteria.rules);
-  if (kind === undefined || matched(criteria.excluded ?? []) !== undefined) return undefined;
+  if (kind === undefined || matched(criteria.excludedRules ?? []) !== undefined) return undefined;
   if (!matchesObject(attributes, criteria.objectSelector)) return undefined;
   return (await matchesNamespace(attributes, criteria.namespaceSelector, labelsOf)) ? kind : undefined;
 }
@@ -69,10 +69,10 @@ function matchesRule(
   kind: KindInfo,
   rule: AnyRule,
 ): boolean {
-  const has = (list: readonly string[] | undefined, value: string) =>
+  const includesOrWildcard = (list: readonly string[] | undefined, value: string) =>
     (list ?? []).some((entry) => entry === '*' || entry === value);
-  if (!has(rule.operations, operation) || !has(rule.apiGroups, kind.group)) return false;
-  if (!has(rule.apiVersions, kind.version)) return false;
+  if (!includesOrWildcard(rule.operations, operation) || !includesOrWildcard(rule.apiGroups, kind.group)) return false;
+  if (!includesOrWildcard(rule.apiVersions, kind.version)) return false;
   const isResource = (rule.resources ?? []).some((pattern) => {
     const [resource = '', sub = ''] = pattern.split('/');
     return (resource === '*' || resource === kind.resource) && (sub === '*' || sub === subresource);
@@ -91,9 +91,9 @@ function matchesObject(
   if (isEmpty(selector)) return true;
   // The object of a CONNECT request, such as PodExecOptions, has no labels.
   if (operation === 'CONNECT') return false;
-  const hasLabels = (candidate: KubeObject | undefined) =>
+  const matchesLabels = (candidate: KubeObject | undefined) =>
     candidate !== undefined && matchesSelector(selector, candidate.metadata.labels ?? {});
-  return hasLabels(object) || hasLabels(old);
+  return matchesLabels(object) || matchesLabels(old);
 }
 
 async function matchesNamespace(

@@ -51,18 +51,18 @@ function evaluateMutation(expression = '', resultType: ResultType, createVariabl
 }
 
 function decodeResult(kind: KindInfo, value: unknown): KubeObject {
-  const { object, unknownFields } = decoded(kind, value, (message) => statusErrors.internal(message));
+  const { object, unknownFields } = decodeOrThrow(kind, value, (message) => statusErrors.internal(message));
   // Unknown fields of custom resources are pruned.
   if (unknownFields.length === 0 || kind.custom !== undefined) return object;
   const fields = unknownFields.map((field) => `unknown field "${field}"`).join(', ');
   throw statusErrors.internal(`strict decoding error: ${fields}`);
 }
 
-function decoded(kind: KindInfo, value: unknown, errorOf: (message: string) => Error) {
+function decodeOrThrow(kind: KindInfo, value: unknown, createError: (message: string) => Error) {
   try {
     return decodeObject(kind, value);
   } catch (error) {
-    throw error instanceof ApiError ? errorOf(error.message) : error;
+    throw error instanceof ApiError ? createError(error.message) : error;
   }
 }
 
@@ -75,7 +75,7 @@ function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Val
   const untyped = (why: string) => patchError(`failed to convert patch object to typed object: ${why}`);
   const json = jsonOf(result);
   const intent = { ...(isObject(json) ? json : {}), apiVersion: groupVersionOf(kind), kind: kind.kind };
-  const { object: typed } = decoded(kind, intent, untyped);
+  const { object: typed } = decodeOrThrow(kind, intent, untyped);
   const problem = undeclaredFieldsMessage(kind, intent) ?? repeatedItem(kind.schema, typed);
   if (problem !== undefined) throw untyped(problem);
   const atomicPaths = atomicFields(kind.schema, typed);

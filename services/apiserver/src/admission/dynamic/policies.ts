@@ -84,13 +84,13 @@ class Policies {
     const { clock } = this.#observer;
     const annotations = new Map<string, Set<string>>();
     const auditedFailures: object[] = [];
-    let denied: ApiError | undefined;
+    let firstDenial: ApiError | undefined;
     for (const match of await this.#policyMatcher.select(attributes)) {
       const { policy, binding } = match;
       const configurationError = this.#policyMatcher.configurationError(policy);
       if (configurationError !== undefined) {
         const text = `ValidatingAdmissionPolicy '${policy.metadata.name}' denied request: failed to configure policy: ${configurationError}`;
-        if (policy.spec?.failurePolicy !== 'Ignore') denied ??= denialError(attributes, 'Invalid', text);
+        if (policy.spec?.failurePolicy !== 'Ignore') firstDenial ??= denialError(attributes, 'Invalid', text);
         continue;
       }
       const description = `ValidatingAdmissionPolicy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
@@ -100,7 +100,7 @@ class Policies {
         annotations.set(key, (annotations.get(key) ?? new Set<string>()).add(value));
       };
       const startedMs = clock.monotonicMs();
-      const denials = await this.#denials(attributes, match, publish);
+      const denials = await this.#evaluateBinding(attributes, match, publish);
       const seconds = (clock.monotonicMs() - startedMs) / 1000;
       for (const { reason, message, expressionIndex = 0, isFault } of denials) {
         const validationActions = isFault ? ['Deny'] : (binding.spec?.validationActions ?? []);
@@ -117,16 +117,16 @@ class Policies {
           attributes.scope.warn(`Validation failed for ${description}: ${message}`);
         // Only the first denial is reported, like in Kubernetes.
         if (validationActions.includes('Deny'))
-          denied ??= denialError(attributes, reason, `${description} denied request: ${message}`);
+          firstDenial ??= denialError(attributes, reason, `${description} denied request: ${message}`);
       }
     }
     const { annotate } = attributes.scope;
     for (const [key, values] of annotations) annotate?.(key, [...values].join(', '));
     if (auditedFailures.length > 0) annotate?.(failureAnnotation, JSON.stringify(auditedFailures));
-    if (denied !== undefined) throw denied;
+    if (firstDenial !== undefined) throw firstDenial;
   }
 
-  async #denials(
+  async #evaluateBinding(
     attributes: ReviewedAttributes,
     match: PolicyMatch<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>,
     publish: PublishAnnotation,
@@ -167,7 +167,7 @@ export function evaluatePolicy(
     const denials = validations.flatMap((validation, expressionIndex) => {
       try {
         const isValid = evaluateExpression(policyExpressions, validation.expression.trim(), celVariables, budget) === true;
-        return isValid ? [] : [{ expressionIndex, ...denial(validation, celVariables, budget) }];
+        return isValid ? [] : [{ expressionIndex, ...buildDenial(validation, celVariables, budget) }];
       } catch (error) {
         return denialsForError(asExpressionError(error)).map((failure): Denial => ({ expressionIndex, ...failure }));
       }
@@ -193,7 +193,7 @@ function errorType(message: string): string {
   return message.includes('out of cost budget') ? 'out_of_budget' : 'invalid_error';
 }
 
-function denial(
+function buildDenial(
   { expression, message = '', messageExpression, reason }: Validation,
   values: CelVariables,
   budget: Budget,

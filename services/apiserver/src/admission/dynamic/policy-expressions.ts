@@ -38,7 +38,7 @@ export function withVariables(
     const visibleValues = { ...values, variables: new LazyMap(new Map(evaluators)) };
     evaluators.set(
       name,
-      evaluatedOnce(name, () => policyExpressions.evaluate(expression, visibleValues, budget)),
+      memoizeVariable(name, () => policyExpressions.evaluate(expression, visibleValues, budget)),
     );
   }
   return { ...values, variables: new LazyMap(evaluators) };
@@ -48,7 +48,7 @@ export function withVariables(
  * The returned function caches the value or error, because a chain of variables that use each other twice
  * would take exponential time.
  */
-function evaluatedOnce(name: string, evaluate: () => Value): () => Value {
+function memoizeVariable(name: string, evaluate: () => Value): () => Value {
   let outcome: Value | EvaluationError | undefined;
   return () => {
     if (outcome === undefined) outcome = outcomeOf(name, evaluate);

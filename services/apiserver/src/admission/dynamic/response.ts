@@ -35,8 +35,8 @@ export function verifyResponse(review: DecodedReview, query: ReviewRequest): Rev
   const { uid = '', allowed = false, patchType } = response;
   const isStrict = query.version === 'v1';
   if (isStrict && uid !== query.uid) throw invalid(`expected response.uid="${query.uid}", got "${uid}"`);
-  const fault = isStrict ? (review.typeFault ?? patchError(response, query)) : undefined;
-  if (fault !== undefined) throw invalid(fault);
+  const problem = isStrict ? (review.typeFault ?? patchError(response, query)) : undefined;
+  if (problem !== undefined) throw invalid(problem);
   const patch = allowed && query.isMutating && response.patch ? decodePatch(response.patch) : undefined;
   if (isStrict && patch && patchType !== 'JSONPatch')
     throw new Error(`unsupported patch type "${patchType}"`);

@@ -167,8 +167,8 @@ class Webhooks {
     const uid = attributes.scope.world.random.uuid();
     try {
       const { clientConfig, timeoutSeconds = timeoutSecondsDefault } = hook;
-      const fault = caBundleError(clientConfig);
-      if (fault !== undefined) throw new Error(`could not get REST client: ${fault}`);
+      const caError = caBundleError(clientConfig);
+      if (caError !== undefined) throw new Error(`could not get REST client: ${caError}`);
       const version =
         hook.admissionReviewVersions.find((known) => known === 'v1' || known === 'v1beta1') ?? 'v1';
       const body = await reviewOf(attributes, matchedKind, { uid, version });

@@ -10,7 +10,7 @@ const ingressAnnotation = 'kubernetes.io/ingress.class';
  * Returns the name of the newest class that is annotated as the default. Ties in creationTimestamp are broken
  * alphabetically by name.
  */
-function defaultOf(classes: readonly KubeObject[], annotations: readonly string[]): string | undefined {
+function defaultClassName(classes: readonly KubeObject[], annotations: readonly string[]): string | undefined {
   const createdAtMs = ({ metadata }: KubeObject) => Date.parse(metadata.creationTimestamp ?? '');
   return classes
     .filter(({ metadata }) => annotations.some((annotation) => metadata.annotations?.[annotation] === 'true'))
@@ -34,7 +34,7 @@ export function defaultStorageClass({ storage }: PluginDependencies): AdmissionP
       const { metadata, spec } = object as PersistentVolumeClaim;
       if (spec === undefined || spec.storageClassName !== undefined) return;
       if (metadata.annotations?.[betaClassAnnotation] !== undefined) return;
-      const className = defaultOf(await lookup.list(storageClassKind), markers);
+      const className = defaultClassName(await lookup.list(storageClassKind), markers);
       if (className !== undefined) spec.storageClassName = className;
     },
   };
@@ -52,7 +52,7 @@ export function defaultIngressClass({ storage }: PluginDependencies): AdmissionP
       const { metadata, spec } = object as Ingress;
       if (spec === undefined || spec.ingressClassName !== undefined) return;
       if (metadata.annotations?.[ingressAnnotation] !== undefined) return;
-      const className = defaultOf(await lookup.list(ingressClassKind), [
+      const className = defaultClassName(await lookup.list(ingressClassKind), [
         'ingressclass.kubernetes.io/is-default-class',
       ]);
       if (className !== undefined) spec.ingressClassName = className;

@@ -7,7 +7,7 @@ import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
  * tolerations.
  */
 export function defaultTolerationSeconds(dependencies: PluginDependencies): AdmissionPlugin {
-  const defaults = new Map([
+  const secondsByTaint = new Map([
     ['node.kubernetes.io/not-ready', dependencies.defaultTolerationSeconds],
     [
       'node.kubernetes.io/unreachable',
@@ -22,7 +22,7 @@ export function defaultTolerationSeconds(dependencies: PluginDependencies): Admi
       const { spec } = object as Pod;
       if (spec === undefined) return;
       const tolerations = spec.tolerations ?? [];
-      for (const [key, tolerationSeconds] of defaults) {
+      for (const [key, tolerationSeconds] of secondsByTaint) {
         if (tolerations.some((toleration) => toleratesEviction(toleration, key))) continue;
         tolerations.push({ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds });
       }

@@ -15,7 +15,7 @@ export function ownerReferencesPermissionEnforcement(dependencies: PluginDepende
       const { namespace = '', name, ownerReferences = [] } = object.metadata;
       const oldReferences = old?.metadata.ownerReferences ?? [];
       if ((kind === podKind && subresource === 'status') || deepEqual(oldReferences, ownerReferences)) return;
-      const deletion = {
+      const deletePermission = {
         verb: 'delete',
         group: kind.group,
         resource: kind.resource,
@@ -23,7 +23,7 @@ export function ownerReferencesPermissionEnforcement(dependencies: PluginDepende
         namespace,
         name,
       };
-      if (operation === 'UPDATE' && !dependencies.authorizer.allows(scope.user, deletion))
+      if (operation === 'UPDATE' && !dependencies.authorizer.allows(scope.user, deletePermission))
         throw statusErrors.forbidden(kind, name, "cannot set an ownerRef on a resource you can't delete");
       const blockedOwnerUids = new Set(oldReferences.filter(isBlocking).map(({ uid }) => uid));
       for (const owner of ownerReferences)

@@ -15,7 +15,7 @@ import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contrac
 import { runtimeClassKind } from '../kinds.js';
 import type { Violation } from '../pod-security/checks.js';
 import {
-  described,
+  describeViolations,
   evaluate,
   labelErrors,
   labelPrefix,
@@ -62,18 +62,18 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
         const policy = policyOf(labels, 'audit');
         const podViolations = await violations(lookup, policy, pod);
         if (podViolations.length > 0)
-          scope.annotate(`${labelPrefix}audit-violations`, described('would violate', policy, podViolations));
+          scope.annotate(`${labelPrefix}audit-violations`, describeViolations('would violate', policy, podViolations));
       }
       if (kind === podKind) {
         const policy = policyOf(labels, 'enforce');
         scope.annotate?.(`${labelPrefix}enforce-policy`, `${policy.level}:${policy.version}`);
         const podViolations = await violations(lookup, policy, pod);
         if (podViolations.length > 0)
-          throw statusErrors.forbidden(kind, object.metadata.name, described('violates', policy, podViolations));
+          throw statusErrors.forbidden(kind, object.metadata.name, describeViolations('violates', policy, podViolations));
       }
       const policy = policyOf(labels, 'warn');
       const found = await violations(lookup, policy, pod);
-      if (found.length > 0) scope.warn(described('would violate', policy, found));
+      if (found.length > 0) scope.warn(describeViolations('would violate', policy, found));
     },
   };
 }

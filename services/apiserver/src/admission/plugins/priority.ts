@@ -11,7 +11,7 @@ import { nameForError } from '../shown-name.js';
 export function priority({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
   /** If there are several default classes, the class with the lowest value is used. */
-  const globalDefault = async () => {
+  const findDefaultClass = async () => {
     const classes = await lookup.list<PriorityClass>(priorityClassKind);
     return classes
       .filter((priorityClass) => priorityClass.globalDefault === true)
@@ -34,7 +34,7 @@ export function priority({ storage }: PluginDependencies): AdmissionPlugin {
       }
       const className = spec.priorityClassName ?? '';
       const priorityClass =
-        className === '' ? await globalDefault() : await lookup.get<PriorityClass>(priorityClassKind, '', className);
+        className === '' ? await findDefaultClass() : await lookup.get<PriorityClass>(priorityClassKind, '', className);
       if (className !== '' && priorityClass === undefined)
         throw statusErrors.forbidden(
           kind,

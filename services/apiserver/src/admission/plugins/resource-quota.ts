@@ -121,12 +121,12 @@ function computeNewUsage(quota: ResourceQuota, { kind, object, old }: Attributes
   if (unknown.length > 0)
     throw refuse(`status unknown for quota: ${quota.metadata.name}, resources: ${unknown.join(',')}`);
   const newUsage = addResources(used, increase);
-  const exceeded = Object.keys(increase).filter(
+  const exceededResources = Object.keys(increase).filter(
     (resource) => compareQuantities(newUsage[resource] ?? '0', hard[resource] ?? '0') > 0,
   );
-  if (exceeded.length > 0) {
+  if (exceededResources.length > 0) {
     const [requested, usedText, limited] = [increase, used, hard].map((list) =>
-      formatResources(pick(list, exceeded)),
+      formatResources(pick(list, exceededResources)),
     );
     throw refuse(
       `exceeded quota: ${quota.metadata.name}, requested: ${requested}, used: ${usedText}, limited: ${limited}`,

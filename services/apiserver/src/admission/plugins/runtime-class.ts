@@ -1,7 +1,7 @@
 import {
   compareQuantities,
   deepEqual,
-  equalityText,
+  canonicalKey,
   getField,
   type Pod,
   podKind,
@@ -83,10 +83,10 @@ const mergedTolerationsMax = 500;
 
 /** Removes duplicate tolerations, and tolerations that a broader toleration makes redundant. */
 function withoutCovered(tolerations: readonly Toleration[]): Toleration[] {
-  const distinct = [...new Map(tolerations.map((toleration) => [equalityText(toleration), toleration])).values()];
-  if (distinct.length > mergedTolerationsMax) return distinct;
-  const neededTolerations = new Set(distinct);
-  for (const toleration of distinct)
+  const uniqueTolerations = [...new Map(tolerations.map((toleration) => [canonicalKey(toleration), toleration])).values()];
+  if (uniqueTolerations.length > mergedTolerationsMax) return uniqueTolerations;
+  const neededTolerations = new Set(uniqueTolerations);
+  for (const toleration of uniqueTolerations)
     if ([...neededTolerations].some((other) => other !== toleration && covers(other, toleration)))
       neededTolerations.delete(toleration);
   return [...neededTolerations];

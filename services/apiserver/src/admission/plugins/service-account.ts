@@ -40,9 +40,9 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
       if (name !== defaultAccount || attempt >= defaultAccountTries) break;
       await timers.sleep(defaultAccountWaitMs);
     }
-    const faults = nameDetails('path', name).join(' ');
+    const nameErrors = nameDetails('path', name).join(' ');
     const cause =
-      faults === '' ? `serviceaccount "${name}" not found` : `invalid resource name "${name}": [${faults}]`;
+      nameErrors === '' ? `serviceaccount "${name}" not found` : `invalid resource name "${name}": [${nameErrors}]`;
     throw forbiddenError(pod, `error looking up service account ${namespace}/${name}: ${cause}`);
   };
   const checkEphemeralContainers = async (timers: Timers, pod: Pod) => {

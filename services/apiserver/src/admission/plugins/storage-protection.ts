@@ -2,7 +2,7 @@ import { knownKind } from '@kubelab/api';
 import type { AdmissionPlugin } from '../contract.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../kinds.js';
 
-const finalizers = new Map([
+const finalizerByKind = new Map([
   [persistentVolumeClaimKind, 'kubernetes.io/pvc-protection'],
   [persistentVolumeKind, 'kubernetes.io/pv-protection'],
   [knownKind('storage.k8s.io', 'v1', 'VolumeAttributesClass'), 'kubernetes.io/vac-protection'],
@@ -15,7 +15,7 @@ const finalizers = new Map([
 export const storageObjectInUseProtection: AdmissionPlugin = {
   name: 'StorageObjectInUseProtection',
   admit: ({ operation, kind, object, subresource }) => {
-    const finalizer = finalizers.get(kind);
+    const finalizer = finalizerByKind.get(kind);
     if (operation !== 'CREATE' || finalizer === undefined || subresource !== '') return;
     const existingFinalizers = object.metadata.finalizers ?? [];
     if (!existingFinalizers.includes(finalizer)) object.metadata.finalizers = [...existingFinalizers, finalizer];

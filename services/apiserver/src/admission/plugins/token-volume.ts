@@ -23,11 +23,11 @@ export function mountToken(spec: PodSpec, account: ServiceAccount, random: Rando
   );
   if (needingMount.length === 0) return;
   // A sidecar that a webhook has added shares the volume of the other containers.
-  const existing = spec.volumes?.find(({ name = '' }) => name.startsWith(namePrefix));
-  const name = existing?.name ?? generateName(namePrefix, random);
+  const existingVolume = spec.volumes?.find(({ name = '' }) => name.startsWith(namePrefix));
+  const name = existingVolume?.name ?? generateName(namePrefix, random);
   for (const container of needingMount)
     container.volumeMounts = [...(container.volumeMounts ?? []), { name, readOnly: true, mountPath }];
-  if (existing !== undefined) return;
+  if (existingVolume !== undefined) return;
   const volume: Volume = {
     name,
     projected: {

@@ -110,11 +110,11 @@ const appArmorProfile: Check = ({ metadata, spec }) => {
 };
 
 const capabilitiesBaseline: Check = ({ spec }) => {
-  const extra = (context: SecurityContext) =>
+  const forbiddenAdditions = (context: SecurityContext) =>
     (context.capabilities?.add ?? []).filter((capability) => !baselineCapabilities.has(capability));
-  const names = violatingContainers(spec, (context) => extra(context).length > 0);
+  const names = violatingContainers(spec, (context) => forbiddenAdditions(context).length > 0);
   if (names.length === 0) return undefined;
-  const addedCapabilities = unique(containersOf(spec).flatMap((container) => extra(container.securityContext ?? {})));
+  const addedCapabilities = unique(containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})));
   const detail = `${describeContainers(names)} must not include ${quoted(addedCapabilities)} in securityContext.capabilities.add`;
   return { reason: 'non-default capabilities', detail };
 };
@@ -122,18 +122,18 @@ const capabilitiesBaseline: Check = ({ spec }) => {
 const capabilitiesRestricted: Check = (pod) => {
   if (isForWindows(pod)) return undefined;
   const { spec } = pod;
-  const extra = (context: SecurityContext) =>
+  const forbiddenAdditions = (context: SecurityContext) =>
     (context.capabilities?.add ?? []).filter((capability) => capability !== 'NET_BIND_SERVICE');
   const keeping = violatingContainers(
     spec,
     (context) => context.capabilities?.drop?.includes('ALL') !== true,
   );
-  const containersAddingForbidden = violatingContainers(spec, (context) => extra(context).length > 0);
+  const containersAddingForbidden = violatingContainers(spec, (context) => forbiddenAdditions(context).length > 0);
   const details: string[] = [];
   if (keeping.length > 0)
     details.push(`${describeContainers(keeping)} must set securityContext.capabilities.drop=["ALL"]`);
   if (containersAddingForbidden.length > 0) {
-    const addedCapabilities = unique(containersOf(spec).flatMap((container) => extra(container.securityContext ?? {})));
+    const addedCapabilities = unique(containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})));
     details.push(
       `${describeContainers(containersAddingForbidden)} must not include ${quoted(addedCapabilities)} in securityContext.capabilities.add`,
     );
@@ -230,12 +230,12 @@ const seLinuxOptions: Check = ({ spec, minor }) => {
     (context) => context.seLinuxOptions ?? {},
   );
   const types = unique(options.map(({ type = '' }) => type).filter((type) => !allowedTypes.includes(type)));
-  const facts = [
+  const details = [
     ...(types.length > 0 ? [`${plural('type', 'types', types.length)} ${quoted(types)}`] : []),
     ...(options.some(({ user = '' }) => user !== '') ? ['user may not be set'] : []),
     ...(options.some(({ role = '' }) => role !== '') ? ['role may not be set'] : []),
   ];
-  const detail = `${violators} set forbidden securityContext.seLinuxOptions: ${facts.join('; ')}`;
+  const detail = `${violators} set forbidden securityContext.seLinuxOptions: ${details.join('; ')}`;
   return { reason: 'seLinuxOptions', detail };
 };
 

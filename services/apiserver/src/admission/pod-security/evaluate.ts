@@ -88,7 +88,7 @@ export function evaluate(
 /**
  * Returns a text such as `violates PodSecurity "restricted:latest": privileged (container "c" must not ...)`.
  */
-export function described(verb: string, { level, version }: Policy, violations: readonly Violation[]): string {
+export function describeViolations(verb: string, { level, version }: Policy, violations: readonly Violation[]): string {
   const list = violations.map(({ reason, detail }) => (detail === '' ? reason : `${reason} (${detail})`));
   return `${verb} PodSecurity "${level}:${version}": ${list.join(', ')}`;
 }

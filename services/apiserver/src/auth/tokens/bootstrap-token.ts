@@ -32,9 +32,9 @@ export function bootstrapTokenVerifier(dependencies: {
       !constantTimeEqual(readField('token-secret'), secret)
     )
       return invalidToken('there is no such bootstrap token');
-    const expires = readField('expiration');
+    const expiration = readField('expiration');
     // An expiration that cannot be parsed counts as expired.
-    if (expires !== '' && !(Date.parse(expires) > dependencies.world.clock.nowMs()))
+    if (expiration !== '' && !(Date.parse(expiration) > dependencies.world.clock.nowMs()))
       return invalidToken('the bootstrap token has expired');
     if (readField('usage-bootstrap-authentication') !== 'true')
       return invalidToken('the bootstrap token is not for authentication');
@@ -44,7 +44,7 @@ export function bootstrapTokenVerifier(dependencies: {
     if (extraGroups.some((group) => !groupPattern.test(group)))
       return invalidToken('the bootstrap token names groups that are not of bootstrappers');
     const groups = [...new Set([defaultGroup, ...extraGroups, 'system:authenticated'])];
-    return { holds: true, user: { name: `system:bootstrap:${id}`, groups }, audiences };
+    return { isValid: true, user: { name: `system:bootstrap:${id}`, groups }, audiences };
   };
 }
 

@@ -95,7 +95,7 @@ async function validateBoundToken(
   if (nowSeconds < parsed.issuedAt) return invalidToken('service account token is not valid yet');
   const error = await checkBoundObjects(dependencies, parsed);
   if (error !== undefined) return invalidToken(error);
-  return { holds: true, user: boundTokenUser(parsed), audiences };
+  return { isValid: true, user: boundTokenUser(parsed), audiences };
 }
 
 async function checkBoundObjects(
@@ -125,8 +125,8 @@ function stillExists(
   uid: string | undefined,
 ) {
   if (currentObject === undefined || currentObject.metadata.uid !== uid) return false;
-  const deleted = currentObject.metadata.deletionTimestamp;
-  return deleted === undefined || Date.parse(deleted) >= dependencies.world.clock.nowMs() - deletionLeewayMs;
+  const deletedAt = currentObject.metadata.deletionTimestamp;
+  return deletedAt === undefined || Date.parse(deletedAt) >= dependencies.world.clock.nowMs() - deletionLeewayMs;
 }
 
 /**
@@ -152,7 +152,7 @@ async function validateLegacyToken(
   const account = await dependencies.lookUp(serviceAccountKind, namespace, serviceAccount.name);
   if (!stillExists(dependencies, account, serviceAccount.uid))
     return invalidToken(`the service account ${JSON.stringify(serviceAccount.name)} is gone`);
-  return { holds: true, user: accountUser(namespace, serviceAccount), audiences };
+  return { isValid: true, user: accountUser(namespace, serviceAccount), audiences };
 }
 
 function accountUser(namespace: string, { name, uid }: BoundObject): UserInfo {
@@ -166,14 +166,14 @@ function accountUser(namespace: string, { name, uid }: BoundObject): UserInfo {
  */
 function boundTokenUser(claims: TokenClaims): UserInfo {
   const { namespace, serviceAccount, pod, node, id } = claims;
-  const facts = {
+  const extraFields = {
     'credential-id': id === '' ? undefined : `JTI=${id}`,
     'node-name': node?.name,
     'node-uid': node?.uid,
     'pod-name': pod?.name,
     'pod-uid': pod?.uid,
   };
-  const extra = Object.entries(facts).flatMap(([key, value]): [string, string[]][] =>
+  const extra = Object.entries(extraFields).flatMap(([key, value]): [string, string[]][] =>
     value === undefined ? [] : [[`${extraKeyDomain}/${key}`, [value]]],
   );
   const user = accountUser(namespace, serviceAccount);

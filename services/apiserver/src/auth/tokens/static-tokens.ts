@@ -18,7 +18,7 @@ export function readStaticTokens(text: string): StaticTokens {
     if (line.trim() === '' || line.startsWith('#')) continue;
     if (/(^|,)\s*"[^"]*$/.test(line) && line.split('"').length % 2 === 0)
       throw new UserFileError({ line: index + 1 }, 'a quote is not closed');
-    const [token = '', name = '', uid = '', groups = ''] = fieldsOf(line);
+    const [token = '', name = '', uid = '', groups = ''] = splitCsvLine(line);
     if (token === '' || name === '')
       throw new UserFileError(
         { line: index + 1 },
@@ -37,7 +37,7 @@ export function readStaticTokens(text: string): StaticTokens {
 export function staticTokens(tokens: StaticTokens): TokenVerifier {
   return async (token, audiences) => {
     const user = tokens.get(digestOf(token));
-    return user === undefined ? undefined : { holds: true, user, audiences };
+    return user === undefined ? undefined : { isValid: true, user, audiences };
   };
 }
 
@@ -46,7 +46,7 @@ function digestOf(token: string): string {
 }
 
 /** Splits a line of CSV (RFC 4180). Quoted fields may contain commas and doubled quotes. */
-function fieldsOf(line: string): string[] {
+function splitCsvLine(line: string): string[] {
   const fields = line.trim().match(/("([^"]|"")*"|[^,]*)(,|$)/g) ?? [];
   return fields.map((field) => {
     const text = field.replace(/,$/, '').trim();

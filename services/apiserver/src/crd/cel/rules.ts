@@ -88,7 +88,7 @@ export function compileRules(schema: Schema, path: string): CompiledRules {
     costErrors: compiler.costs.finish(path),
     defaultErrors: () => {
       const evaluator = new RuleEvaluator();
-      if (root !== undefined) evaluator.defaults(root, path);
+      if (root !== undefined) evaluator.validateDefaults(root, path);
       return evaluator.errors;
     },
     isEmpty: root === undefined,
@@ -315,13 +315,13 @@ class RuleEvaluator {
   }
 
   /** A default must pass its rules both as an unchanged and as a new value. `path` is that of the schema. */
-  defaults(node: RuleNode, path: string): void {
+  validateDefaults(node: RuleNode, path: string): void {
     const value = node.schema.default;
     const errorCount = this.errors.length;
     for (const old of [value, undefined])
       if (this.errors.length === errorCount) this.validateNode(node, { value, old, path: `${path}.default` });
-    if (node.items !== undefined) this.defaults(node.items, `${path}.items`);
-    for (const [name, property] of node.properties) this.defaults(property, `${path}.properties[${name}]`);
+    if (node.items !== undefined) this.validateDefaults(node.items, `${path}.items`);
+    for (const [name, property] of node.properties) this.validateDefaults(property, `${path}.properties[${name}]`);
   }
 
   validateNode(node: RuleNode, position: Omit<Position, 'schema'>): void {
@@ -343,11 +343,11 @@ class RuleEvaluator {
       const isEntry = propertyOf(node.schema, name) === undefined;
       const child = isEntry ? node.additional : node.properties.get(name);
       if (child === undefined) continue;
-      const here = isEntry ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`;
+      const childPath = isEntry ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`;
       this.validateNode(child, {
         value: item,
         old: isObject(old) ? getField(old, name) : undefined,
-        path: here,
+        path: childPath,
         parent,
       });
     }
@@ -397,7 +397,7 @@ class RuleEvaluator {
       this.#message(compiledRule, context) ??
       ((rule.message ?? '').trim() === '' ? `failed rule: ${rule.rule.trim()}` : (rule.message ?? '').trim());
     const location = [path, fieldPath].filter((part) => part !== '').join('.');
-    const error = errorFor(rule.reason, location === '' ? '<nil>' : location, typeName, detail);
+    const error = createFieldError(rule.reason, location === '' ? '<nil>' : location, typeName, detail);
     if (this.#warn === undefined || usesOldSelf || !isUnchanged(position)) this.errors.push(error);
     else this.#warn(`${error.field}: ${error.message}`);
   }
@@ -410,8 +410,8 @@ class RuleEvaluator {
     if (message === undefined) return undefined;
     try {
       const text = String(this.#evaluate(message, context)).trim();
-      const fits = text !== '' && !text.includes('\n') && Buffer.byteLength(text) <= messageBytesMax;
-      return fits ? text : undefined;
+      const isValid = text !== '' && !text.includes('\n') && Buffer.byteLength(text) <= messageBytesMax;
+      return isValid ? text : undefined;
     } catch (error) {
       if (error instanceof EvaluationError || error instanceof BudgetError) return undefined;
       throw error;
@@ -424,7 +424,7 @@ class RuleEvaluator {
   }
 }
 
-function errorFor(reason: string | undefined, path: string, typeName: string, detail: string): FieldError {
+function createFieldError(reason: string | undefined, path: string, typeName: string, detail: string): FieldError {
   switch (reason) {
     case 'FieldValueForbidden':
       return fieldErrors.forbidden(path, detail);

@@ -50,7 +50,7 @@ export async function serveComponentStatuses(
 ): Promise<ApiReply> {
   const allStatuses = await Promise.all([
     ...leaders.map((name) => leaderStatus(dependencies, name)),
-    etcdStatus(dependencies.storage),
+    checkEtcd(dependencies.storage),
   ]);
   const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
   const matchingStatuses = allStatuses.filter(({ metadata }) => info.name === '' || metadata.name === info.name);
@@ -101,7 +101,7 @@ async function leaderStatus(
   }
 }
 
-async function etcdStatus(storage: Storage): Promise<ComponentStatus> {
+async function checkEtcd(storage: Storage): Promise<ComponentStatus> {
   try {
     await storage.currentRevision();
     return status('etcd-0', 'ok');

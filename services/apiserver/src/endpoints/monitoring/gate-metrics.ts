@@ -12,9 +12,9 @@ const ruleBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
  * Metrics of authentication, authorization and admission, with kube-apiserver's names
  * (https://kubernetes.io/docs/reference/instrumentation/metrics/).
  */
-export class GateMetrics {
+export class AccessMetrics {
   readonly #authenticationAttempts;
-  readonly #decisions;
+  readonly #authorizationDecisions;
   /** Measures the admission plugins. */
   readonly admission: AdmissionObserver;
   /** Measures the CEL validation rules of CRDs. */
@@ -26,7 +26,7 @@ export class GateMetrics {
       'Number of authentication attempts by result.',
       ['result'],
     );
-    this.#decisions = metrics.counter(
+    this.#authorizationDecisions = metrics.counter(
       'apiserver_authorization_decisions_total',
       'Number of authorization decisions. An authorizer without an opinion is not counted.',
       ['type', 'name', 'decision'],
@@ -49,7 +49,7 @@ export class GateMetrics {
 
   /** Counts an allowed request. Authorizers here never deny: they allow, or have no opinion. */
   countAllowed(authorizer: 'Node' | 'RBAC'): void {
-    this.#decisions.add({ type: authorizer, name: authorizer.toLowerCase(), decision: 'allowed' });
+    this.#authorizationDecisions.add({ type: authorizer, name: authorizer.toLowerCase(), decision: 'allowed' });
   }
 }
 

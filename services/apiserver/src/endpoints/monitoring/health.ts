@@ -7,7 +7,7 @@ import { textReply } from '../negotiate.js';
 interface HealthCheck {
   readonly name: string;
   /** Returns whether the check passes. */
-  readonly holds: () => boolean;
+  readonly passes: () => boolean;
 }
 
 export interface HealthChecks {
@@ -19,11 +19,11 @@ export interface HealthChecks {
   run(check: HealthCheck, endpoint: string): boolean;
 }
 
-const alwaysPassing = (name: string): HealthCheck => ({ name, holds: () => true });
+const alwaysPassing = (name: string): HealthCheck => ({ name, passes: () => true });
 
 /** `readinessProbes` are the checks of /readyz besides `ping`. As in Kubernetes, `etcd` also counts for /livez. */
-export function healthChecks(readinessProbes: Readonly<Record<string, () => boolean>>): HealthChecks {
-  const readinessChecks = Object.entries(readinessProbes).map(([name, holds]) => ({ name, holds }));
+export function createHealthChecks(readinessProbes: Readonly<Record<string, () => boolean>>): HealthChecks {
+  const readinessChecks = Object.entries(readinessProbes).map(([name, passes]) => ({ name, passes }));
   const results = new Metrics();
   const labels = ['name', 'type'];
   const latest = results.gauge('kubernetes_healthcheck', '1 if the last run of a check passed.', labels);
@@ -32,8 +32,8 @@ export function healthChecks(readinessProbes: Readonly<Record<string, () => bool
     live: [alwaysPassing('ping'), alwaysPassing('log'), ...readinessChecks.filter(({ name }) => name === 'etcd')],
     readiness: [alwaysPassing('ping'), ...readinessChecks],
     results,
-    run: ({ name, holds }, type) => {
-      const passed = holds();
+    run: ({ name, passes }, type) => {
+      const passed = passes();
       latest.set({ name, type }, Number(passed));
       runCounter.add({ name, type, status: passed ? 'success' : 'error' });
       return passed;
@@ -49,7 +49,7 @@ export function isHealth(info: RequestInfo): boolean {
  * Serves `/livez`, `/livez?verbose&exclude=etcd`, `/livez/poststarthook/bootstrap` and `/metrics/slis`.
  * Returns undefined for other paths.
  */
-export function health(checks: HealthChecks, call: ApiCall, path: string): ApiReply | undefined {
+export function serveHealth(checks: HealthChecks, call: ApiCall, path: string): ApiReply | undefined {
   if (path === '/metrics/slis')
     return textReply(200, checks.results.text(), {
       'content-type': 'text/plain; version=0.0.4; charset=utf-8',
@@ -58,15 +58,15 @@ export function health(checks: HealthChecks, call: ApiCall, path: string): ApiRe
   if (!['healthz', 'livez', 'readyz'].includes(endpoint)) return undefined;
   const endpointChecks = endpoint === 'readyz' ? checks.readiness : checks.live;
   if (checkPath.length > 0) return singleCheckReply(endpointChecks.find((check) => check.name === checkPath.join('/')));
-  const excluded = call.query.exclude ?? [];
+  const excludedNames = call.query.exclude ?? [];
   const failedChecks: HealthCheck[] = [];
   const lines = endpointChecks.map((check) => {
-    if (excluded.includes(check.name)) return `[+]${check.name} excluded: ok`;
+    if (excludedNames.includes(check.name)) return `[+]${check.name} excluded: ok`;
     if (checks.run(check, endpoint)) return `[+]${check.name} ok`;
     failedChecks.push(check);
     return `[-]${check.name} failed: reason withheld`;
   });
-  const unknown = excluded.filter((name) => endpointChecks.every((check) => check.name !== name));
+  const unknown = excludedNames.filter((name) => endpointChecks.every((check) => check.name !== name));
   if (unknown.length > 0) {
     const names = unknown.map((name) => JSON.stringify(name)).join(', ');
     lines.push(`warn: some health checks cannot be excluded: no matches for ${names}`);
@@ -78,6 +78,6 @@ export function health(checks: HealthChecks, call: ApiCall, path: string): ApiRe
 
 function singleCheckReply(check: HealthCheck | undefined): ApiReply {
   if (check === undefined) return textReply(404, '404 page not found\n');
-  if (check.holds()) return textReply(200, 'ok');
+  if (check.passes()) return textReply(200, 'ok');
   return textReply(500, `internal server error: ${check.name} does not hold\n`);
 }

@@ -115,8 +115,8 @@ export class MetricsApi {
     const [item] = items;
     if (item !== undefined) return reply(call, 200, item, jsonForm);
     const resource = isPods ? 'podmetrics' : 'nodemetrics';
-    const full = isPods ? `${info.namespace}/${info.name}` : info.name;
-    throw apiError('NotFound', `${resource}.${group} "${full}" not found`);
+    const fullName = isPods ? `${info.namespace}/${info.name}` : info.name;
+    throw apiError('NotFound', `${resource}.${group} "${fullName}" not found`);
   }
 
   /** Reports of all kubelets that respond. Several nodes may share a kubelet, which is queried once. */

@@ -40,10 +40,10 @@ interface MeasuredRequest {
 export class ApiMetrics {
   readonly #requestCounter;
   readonly #durations;
-  readonly #events;
+  readonly #watchEventCounter;
   readonly #sizes;
   readonly #longRunningGauge;
-  readonly #deprecated;
+  readonly #deprecatedGauge;
   readonly #storeSize;
 
   constructor(metrics: Metrics) {
@@ -69,7 +69,7 @@ export class ApiMetrics {
       'Open watches and other streams.',
       readLabels,
     );
-    this.#deprecated = metrics.gauge(
+    this.#deprecatedGauge = metrics.gauge(
       'apiserver_requested_deprecated_apis',
       '1 for each deprecated API that was requested.',
       ['group', 'version', 'resource', 'subresource', 'removed_release'],
@@ -77,7 +77,7 @@ export class ApiMetrics {
     this.#storeSize = metrics.gauge('apiserver_storage_size_bytes', "Size of the store's data.", [
       'storage_cluster_id',
     ]);
-    this.#events = metrics.counter('apiserver_watch_events_total', 'Events sent to watchers.', [
+    this.#watchEventCounter = metrics.counter('apiserver_watch_events_total', 'Events sent to watchers.', [
       'group',
       'version',
       'kind',
@@ -114,8 +114,8 @@ export class ApiMetrics {
     };
   }
 
-  deprecated(request: MeasuredRequest): void {
-    this.#deprecated.set(labelsOf(request), 1);
+  recordDeprecated(request: MeasuredRequest): void {
+    this.#deprecatedGauge.set(labelsOf(request), 1);
   }
 
   /** Asks the store for its size. The metric has no value while the store does not respond. */
@@ -130,7 +130,7 @@ export class ApiMetrics {
   }
 
   watchEvents({ group, version, kind }: KindInfo): { value: number } {
-    return this.#events.series({ group, version, kind });
+    return this.#watchEventCounter.series({ group, version, kind });
   }
 }
 
@@ -204,11 +204,11 @@ function verbOf({ call, info, long }: MeasuredRequest): string {
 function labelsOf(request: MeasuredRequest) {
   const { call, info, kind } = request;
   const verb = verbOf(request);
-  const dry = call.query.dryRun === undefined ? '' : 'All';
+  const dryRunLabel = call.query.dryRun === undefined ? '' : 'All';
   if (!info.resource || kind === undefined) {
     const [subresource = ''] = labeledPathPattern.exec(call.path) ?? [];
     const component = subresource === '' ? 'apiserver' : '';
-    return { verb, dry_run: dry, component, group: '', version: '', resource: '', subresource, scope: '' };
+    return { verb, dry_run: dryRunLabel, component, group: '', version: '', resource: '', subresource, scope: '' };
   }
   const { group, version, resourceName: resource, namespace, name } = info;
   const isKnownSubresource =
@@ -216,5 +216,5 @@ function labelsOf(request: MeasuredRequest) {
   const subresource = isKnownSubresource ? info.subresource : '';
   const scope =
     name !== '' || info.verb === 'create' ? 'resource' : namespace === '' ? 'cluster' : 'namespace';
-  return { verb, dry_run: dry, component: 'apiserver', group, version, resource, subresource, scope };
+  return { verb, dry_run: dryRunLabel, component: 'apiserver', group, version, resource, subresource, scope };
 }

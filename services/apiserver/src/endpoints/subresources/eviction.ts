@@ -22,7 +22,7 @@ import type { ApiReply } from '../../request/contract.js';
 import type { DeleteOptions } from '../../request/delete-options.js';
 import { Lookup } from '../../storage/lookup.js';
 import { optionalBody, reply } from '../negotiate.js';
-import { deleteOptionsOf, type ObjectCall } from '../objects.js';
+import { parseDeleteOptions, type ObjectCall } from '../objects.js';
 
 /** Maximum of evictions per budget that the disruption controller has not processed yet. */
 const disruptedPodsMax = 2_000;
@@ -52,12 +52,12 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   const requested = isObject(body.deleteOptions) ? body.deleteOptions : {};
   checkOptions(request, requested);
   const dryRun = scope.dryRun || (Array.isArray(requested.dryRun) && requested.dryRun.includes('All'));
-  const options = deleteOptionsOf(requested);
+  const options = parseDeleteOptions(requested);
   const ref = { kind: podKind, namespace, name };
   const pod = (await apiObjects.get(ref)) as Pod;
   assertEvictsOwnPod(scope.user, pod);
-  const evicting = { ...request, scope: { ...scope, dryRun } };
-  const unchargedBudget = await chargeBudget(evicting, pod);
+  const evictionRequest = { ...request, scope: { ...scope, dryRun } };
+  const unchargedBudget = await chargeBudget(evictionRequest, pod);
   const { resourceVersion } = pod.metadata;
   const isPinned = unchargedBudget !== undefined && options.preconditions?.resourceVersion === undefined;
   const pinnedOptions = isPinned
@@ -65,9 +65,9 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
     : options;
   try {
     await apiObjects.delete(
-      evicting.scope,
+      evictionRequest.scope,
       ref,
-      dryRun ? pinnedOptions : await markDisrupted(evicting, ref, pinnedOptions),
+      dryRun ? pinnedOptions : await markDisrupted(evictionRequest, ref, pinnedOptions),
     );
   } catch (error) {
     // The pod may have become ready. So turn the conflict into 429: clients such as `kubectl drain` repeat a
@@ -109,7 +109,7 @@ async function markDisrupted(
   ref: ObjectRef,
   options: DeleteOptions,
 ): Promise<DeleteOptions> {
-  const disrupted = {
+  const disruptionCondition = {
     type: 'DisruptionTarget',
     status: 'True',
     reason: 'EvictionByEvictionAPI',
@@ -119,7 +119,7 @@ async function markDisrupted(
     checkDeletePreconditions(ref, pod, options);
     pod.status = {
       ...pod.status,
-      conditions: withCondition(pod.status?.conditions, disrupted, world.clock.nowMs()),
+      conditions: withCondition(pod.status?.conditions, disruptionCondition, world.clock.nowMs()),
     };
   };
   // No field manager owns the condition.

@@ -116,22 +116,22 @@ const logSwitches = ['follow', 'previous', 'timestamps'] as const;
  * validation.
  */
 function checkLogOptions({ call, name }: ObjectCall): void {
-  const findings: FieldError[] = [];
+  const errors: FieldError[] = [];
   const queryValue = (field: string): string => call.query[field]?.[0] ?? '';
   const checkMinimum = (field: string, least: number, text: string) => {
     const rawValue = queryValue(field);
     if (rawValue === '') return;
     if (!/^-?\d+$/.test(rawValue)) throw statusErrors.badRequest(`${field}: "${rawValue}" is not a whole number`);
-    if (Number(rawValue) < least) findings.push(fieldErrors.invalid(field, Number(rawValue), text));
+    if (Number(rawValue) < least) errors.push(fieldErrors.invalid(field, Number(rawValue), text));
   };
   checkMinimum('tailLines', 0, 'must be greater than or equal to 0');
   checkMinimum('limitBytes', 1, 'must be greater than 0');
   checkMinimum('sinceSeconds', 1, 'must be greater than 0');
   if (queryValue('sinceSeconds') !== '' && queryValue('sinceTime') !== '')
-    findings.push(fieldErrors.forbidden('', 'at most one of `sinceTime` or `sinceSeconds` may be specified'));
+    errors.push(fieldErrors.forbidden('', 'at most one of `sinceTime` or `sinceSeconds` may be specified'));
   if (queryValue('sinceTime') !== '' && Number.isNaN(Date.parse(queryValue('sinceTime'))))
     throw statusErrors.badRequest(`sinceTime: "${queryValue('sinceTime')}" is not a time`);
-  if (findings.length > 0) throw statusErrors.invalid({ group: '', kind: 'PodLogOptions' }, name, findings);
+  if (errors.length > 0) throw statusErrors.invalid({ group: '', kind: 'PodLogOptions' }, name, errors);
 }
 
 /** GET pods/NAME/log: streams the log from the pod's kubelet. */
@@ -184,10 +184,10 @@ export function resolveContainerName(pod: Pod, requestedName: string | undefined
     (containers ?? []).map((container) => container.name);
   const { containers, initContainers, ephemeralContainers } = pod.spec ?? {};
   const main = namesOf(containers);
-  const [init, ephemeral] = [namesOf(initContainers), namesOf(ephemeralContainers)];
+  const [init, ephemeralNames] = [namesOf(initContainers), namesOf(ephemeralContainers)];
   const { name } = pod.metadata;
   if (requestedName !== undefined && requestedName !== '') {
-    if ([...main, ...init, ...ephemeral].includes(requestedName)) return requestedName;
+    if ([...main, ...init, ...ephemeralNames].includes(requestedName)) return requestedName;
     throw statusErrors.badRequest(`container ${requestedName} is not valid for pod ${name}`);
   }
   const [only] = main;
@@ -197,7 +197,7 @@ export function resolveContainerName(pod: Pod, requestedName: string | undefined
   throw statusErrors.badRequest(
     `a container name must be specified for pod ${name}, choose one of: [${main.join(' ')}]` +
       choicesText('init', init) +
-      choicesText('ephemeral', ephemeral),
+      choicesText('ephemeral', ephemeralNames),
   );
 }
 

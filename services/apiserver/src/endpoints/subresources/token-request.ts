@@ -22,7 +22,7 @@ import { parseBody, reply } from '../negotiate.js';
 import type { ObjectCall } from '../objects.js';
 
 const group = 'authentication.k8s.io';
-const defaultSeconds = 3_600;
+const defaultLifetimeSeconds = 3_600;
 const secondsMin = 600;
 const secondsMax = 2 ** 32;
 /**
@@ -141,7 +141,7 @@ function checkMetadata(
 
 function readSpec(value: unknown, defaultAudiences: readonly string[]): Spec {
   const spec = isObject(value) ? value : {};
-  const lifetimeSeconds = typeof spec.expirationSeconds === 'number' ? spec.expirationSeconds : defaultSeconds;
+  const lifetimeSeconds = typeof spec.expirationSeconds === 'number' ? spec.expirationSeconds : defaultLifetimeSeconds;
   const errors: FieldError[] = [];
   const field = 'spec.expirationSeconds';
   if (lifetimeSeconds < secondsMin)

@@ -56,10 +56,10 @@ type PartialCsr = Partial<CertificateSigningRequest>;
 
 function issuedErrors({ status }: PartialCsr, old: PartialCsr): FieldError[] {
   if (status?.certificate === old.status?.certificate) return [];
-  const fault = pemBlocks(status?.certificate ?? '')
+  const problem = pemBlocks(status?.certificate ?? '')
     .map((block) => keyPairError(block))
     .find(Boolean);
-  return fault === undefined ? [] : [fieldErrors.invalid('status.certificate', '<certificate data>', fault)];
+  return problem === undefined ? [] : [fieldErrors.invalid('status.certificate', '<certificate data>', problem)];
 }
 
 /** Only the `approval` subresource may change the Approved and Denied conditions. */

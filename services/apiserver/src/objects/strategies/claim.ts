@@ -10,13 +10,13 @@ export const pvcStrategy: Strategy = {
     claim.status = { ...claim.status, phase: claim.status?.phase || 'Pending' };
   },
   prepareCreate: ({ spec = {} }: PersistentVolumeClaim) => {
-    dropUnusedSources(spec);
+    dropUnsupportedSources(spec);
     syncDataSources(spec);
   },
   prepareUpdate: ({ spec = {} }: PersistentVolumeClaim, { spec: old = {} }: PersistentVolumeClaim) => {
     // Leaves unchanged sources alone, because earlier releases stored only the field that the client had set.
     if (deepEqual([spec.dataSource, spec.dataSourceRef], [old.dataSource, old.dataSourceRef])) return;
-    if (!old.dataSource && !old.dataSourceRef) dropUnusedSources(spec);
+    if (!old.dataSource && !old.dataSourceRef) dropUnsupportedSources(spec);
     syncDataSources(spec);
   },
 };
@@ -25,7 +25,7 @@ export const pvcStrategy: Strategy = {
  * Cross-namespace data sources are not supported. Without `dataSourceRef`, `dataSource` may refer only to a
  * PVC or a VolumeSnapshot.
  */
-function dropUnusedSources(spec: PersistentVolumeClaimSpec): void {
+function dropUnsupportedSources(spec: PersistentVolumeClaimSpec): void {
   if (spec.dataSourceRef?.namespace) delete spec.dataSourceRef;
   const { apiGroup = '', kind } = spec.dataSource ?? {};
   const isSupportedKind = ['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot'].includes(

@@ -3,7 +3,7 @@ import type { Strategy } from '../strategy.js';
 
 const templateOf = ({ spec }: KubeObject): unknown => (isObject(spec) ? spec.template : undefined);
 
-function generationOf({ metadata }: KubeObject): number {
+function templateGenerationOf({ metadata }: KubeObject): number {
   const generation = Number(metadata.annotations?.[templateGenerationAnnotation]);
   return Number.isSafeInteger(generation) ? generation : 0;
 }
@@ -17,9 +17,9 @@ function setGeneration({ metadata }: KubeObject, generation: number): void {
  * stored without the annotation gets it at the next template change.
  */
 export const daemonSetStrategy: Strategy = {
-  defaultCreate: (object) => setGeneration(object, Math.max(1, generationOf(object))),
+  defaultCreate: (object) => setGeneration(object, Math.max(1, templateGenerationOf(object))),
   prepareUpdate: (object, old) => {
-    const generation = generationOf(old) + (deepEqual(templateOf(object), templateOf(old)) ? 0 : 1);
-    if (generation !== generationOf(object)) setGeneration(object, generation);
+    const generation = templateGenerationOf(old) + (deepEqual(templateOf(object), templateOf(old)) ? 0 : 1);
+    if (generation !== templateGenerationOf(object)) setGeneration(object, generation);
   },
 };

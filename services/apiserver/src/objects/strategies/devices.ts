@@ -74,9 +74,9 @@ async function requestErrors(
   findNamespace: FindNamespace,
 ): Promise<FieldError[]> {
   const { requests = [] } = claim ?? {};
-  const exact = requests.map(({ exactly }) => exactly ?? {});
+  const exactRequests = requests.map(({ exactly }) => exactly ?? {});
   return [
-    ...(await adminAccessErrors(object, exact, 'spec.devices.requests', findNamespace)),
+    ...(await adminAccessErrors(object, exactRequests, 'spec.devices.requests', findNamespace)),
     ...requests.flatMap(({ exactly, firstAvailable = [] }, requestIndex) => [
       ...selectorErrors(exactly?.selectors, `${field}.devices.requests[${requestIndex}].exactly`),
       ...firstAvailable.flatMap(({ selectors }, index) =>

@@ -24,11 +24,11 @@ export function fixedSpecStrategy(kind: KindInfo, mandatoryNames: readonly strin
   return {
     validate: ({ metadata: { name }, spec }, old) => {
       if (!mandatoryNames.includes(name) || deepEqual(spec, old?.spec)) return [];
-      const [, fixed] =
+      const [, defaultObject] =
         flowControlObjects.find(
           ([fixedKind, { metadata }]) => fixedKind === kind && metadata.name === name,
         ) ?? [];
-      return deepEqual(spec, fixed?.spec)
+      return deepEqual(spec, defaultObject?.spec)
         ? []
         : [fieldErrors.invalid('spec', spec, `spec of '${name}' must equal the fixed value`)];
     },

@@ -4,7 +4,7 @@ import type { ServiceSpec } from './service-type.js';
 export interface FamilyContext {
   readonly oldSpec: ServiceSpec | undefined;
   /** The families of the cluster's service ranges. New Services get the first one. */
-  readonly families: readonly IpFamily[];
+  readonly clusterFamilies: readonly IpFamily[];
 }
 
 const multiple = "must be 'RequireDualStack' or 'PreferDualStack' when multiple";
@@ -14,24 +14,24 @@ const multiple = "must be 'RequireDualStack' or 'PreferDualStack' when multiple"
  * settings that the cluster does not support. Only an update that changes a policy, a family or an address
  * adds or removes a family: Services stay as they are when a cluster gets a second service range or loses it.
  */
-export function completeFamilies(spec: ServiceSpec, { oldSpec, families }: FamilyContext): FieldError[] {
+export function completeFamilies(spec: ServiceSpec, { oldSpec, clusterFamilies }: FamilyContext): FieldError[] {
   if (spec.type === 'ExternalName' || familiesAreUnchanged(spec, oldSpec)) return [];
   const allowsAnyFamily = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0;
   spec.ipFamilyPolicy ??= oldSpec?.ipFamilyPolicy ?? (allowsAnyFamily ? 'RequireDualStack' : 'SingleStack');
   const errors = [
     ...(oldSpec === undefined ? [] : releaseSecondFamily(spec, oldSpec)),
     ...policyErrors(spec),
-    ...inferFamilies(spec, families),
+    ...inferFamilies(spec, clusterFamilies),
   ];
   if (errors.length > 0) return errors;
   const requestedFamilies = spec.ipFamilies ?? [];
   // A headless Service without a selector may have any family, because users write its endpoints.
   if (!allowsAnyFamily) {
-    errors.push(...unconfiguredFamilyErrors(spec, families));
+    errors.push(...unconfiguredFamilyErrors(spec, clusterFamilies));
     if (errors.length > 0) return errors;
   }
-  const primaryFamily = requestedFamilies[0] ?? families[0] ?? 'IPv4';
-  const isDual = spec.ipFamilyPolicy !== 'SingleStack' && (allowsAnyFamily || families.length === 2);
+  const primaryFamily = requestedFamilies[0] ?? clusterFamilies[0] ?? 'IPv4';
+  const isDual = spec.ipFamilyPolicy !== 'SingleStack' && (allowsAnyFamily || clusterFamilies.length === 2);
   spec.ipFamilies = requestedFamilies.length < 2 && isDual ? [primaryFamily, otherFamily(primaryFamily)] : [primaryFamily, ...requestedFamilies.slice(1)];
   return [];
 }
@@ -40,9 +40,9 @@ const otherFamily = (family: string): IpFamily => (family === 'IPv4' ? 'IPv6' : 
 
 function familiesAreUnchanged(spec: ServiceSpec, before: ServiceSpec | undefined): boolean {
   if (before === undefined || before.type === 'ExternalName') return false;
-  const getsSelector =
+  const gainsSelector =
     spec.clusterIP === 'None' && before.selector === undefined && spec.selector !== undefined;
-  return !getsSelector && hasSameFamilies(spec, before);
+  return !gainsSelector && hasSameFamilies(spec, before);
 }
 
 const isSame = (list: readonly string[], other: readonly string[]) => list.join() === other.join();

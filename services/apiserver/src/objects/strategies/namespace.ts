@@ -23,7 +23,7 @@ export const namespaceStrategy: Strategy = {
   decideDelete: (object) => {
     const finalizers =
       isObject(object.spec) && Array.isArray(object.spec.finalizers) ? object.spec.finalizers : [];
-    return { graceSeconds: 0, held: finalizers.length > 0 };
+    return { graceSeconds: 0, isRemovalBlocked: finalizers.length > 0 };
   },
   markDeleted: (object) => {
     object.status = { ...(isObject(object.status) ? object.status : {}), phase: 'Terminating' };

@@ -19,12 +19,12 @@ export async function requestErrors(
   const { stubPKCS10Request: stub } = request.spec;
   const readPublicKey = async () => createPublicKey(await requestedKey(stub));
   if (old === undefined) {
-    const fault = (await csrProblem(stub)) ?? keyFault(await readPublicKey());
-    return fault === undefined ? [] : [fieldErrors.invalid('spec.stubPKCS10Request', omitted, fault)];
+    const problem = (await csrProblem(stub)) ?? keyFault(await readPublicKey());
+    return problem === undefined ? [] : [fieldErrors.invalid('spec.stubPKCS10Request', omitted, problem)];
   }
   if (old.status?.conditions !== undefined || request.status?.conditions?.[0]?.type !== 'Issued') return [];
   const blocks = pemBlocks(Buffer.from(request.status.certificateChain ?? '').toString('base64'));
-  const invalid = (fault: string) => [fieldErrors.invalid('status.certificateChain', omitted, fault)];
+  const invalid = (problem: string) => [fieldErrors.invalid('status.certificateChain', omitted, problem)];
   if (blocks[0] === undefined)
     return invalid('issued certificate chain must contain at least one certificate');
   if (blocks.some((block) => keyPairError(block)))
@@ -83,7 +83,7 @@ function timeErrors(
       'must be at least 10 minutes before status.notAfter',
     ],
   ] as const;
-  return rules.flatMap(([field, holds, detail]) =>
-    holds ? [] : fieldErrors.invalid(`status.${field}`, status[field] ?? null, detail),
+  return rules.flatMap(([field, isSatisfied, detail]) =>
+    isSatisfied ? [] : fieldErrors.invalid(`status.${field}`, status[field] ?? null, detail),
   );
 }

@@ -2,7 +2,7 @@ import { deepEqual, type Pod, qosClass } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 import { copyAppArmorAnnotations, defaultPodRequests, mergeLabelKeys } from './pod-spec.js';
 
-const gated = {
+const gatedCondition = {
   type: 'PodScheduled',
   status: 'False',
   reason: 'SchedulingGated',
@@ -21,10 +21,10 @@ export const podStrategy: Strategy = {
       copyAppArmorAnnotations(spec, object.metadata);
     }
     const lastTransitionTime = object.metadata.creationTimestamp;
-    const gates = spec?.schedulingGates?.length ? { conditions: [{ lastTransitionTime, ...gated }] } : {};
+    const gatedStatus = spec?.schedulingGates?.length ? { conditions: [{ lastTransitionTime, ...gatedCondition }] } : {};
     object.status = {
       phase: 'Pending',
-      ...gates,
+      ...gatedStatus,
       ...(spec === undefined ? {} : { qosClass: qosClass(spec) }),
     };
   },
@@ -53,9 +53,9 @@ export const podStrategy: Strategy = {
   decideDelete: (object, requested) => {
     const { spec, status } = object as Pod;
     const unscheduled = (spec?.nodeName ?? '') === '';
-    const finished = status?.phase === 'Succeeded' || status?.phase === 'Failed';
+    const isFinished = status?.phase === 'Succeeded' || status?.phase === 'Failed';
     const gracePeriod = requested ?? spec?.terminationGracePeriodSeconds ?? 30;
     // An unscheduled or finished pod has no running containers, so it needs no grace period.
-    return { graceSeconds: unscheduled || finished ? 0 : Math.max(0, gracePeriod), held: false };
+    return { graceSeconds: unscheduled || isFinished ? 0 : Math.max(0, gracePeriod), isRemovalBlocked: false };
   },
 };

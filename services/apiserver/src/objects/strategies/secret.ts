@@ -8,7 +8,7 @@ export const secretStrategy: Strategy = {
     if (secretType !== 'kubernetes.io/tls') return [];
     const certificate = pemBlocks(data['tls.crt'] ?? '').find(({ type }) => type === 'CERTIFICATE');
     const key = pemBlocks(data['tls.key'] ?? '').find(({ type }) => type.endsWith('PRIVATE KEY'));
-    const fault = certificate && key && keyPairError(certificate, key);
-    return fault === undefined ? [] : [fault];
+    const problem = certificate && key && keyPairError(certificate, key);
+    return problem === undefined ? [] : [problem];
   },
 };

@@ -93,7 +93,7 @@ export class ServiceAllocator {
     // Earlier releases stored families without checking them.
     const malformed = oldSpec !== undefined && hasSameFamilies(spec, oldSpec) ? [] : serviceFamilyErrors(spec);
     const errors =
-      malformed.length > 0 ? malformed : completeFamilies(spec, { oldSpec, families: this.#families });
+      malformed.length > 0 ? malformed : completeFamilies(spec, { oldSpec, clusterFamilies: this.#families });
     if (errors.length > 0) throw statusErrors.invalid(serviceKind, metadata.name, errors);
   }
 
@@ -112,10 +112,10 @@ export class ServiceAllocator {
     const now = allocationKeys(newService as Service | undefined);
     const owner = bytesOf(`${newService?.metadata.namespace ?? ''}/${newService?.metadata.name ?? ''}`);
     const addedKeys = [...now].filter((key) => !oldKeys.has(key)).map(bytesOf);
-    const dropped = [...oldKeys].filter((key) => !now.has(key)).map(bytesOf);
+    const releasedKeys = [...oldKeys].filter((key) => !now.has(key)).map(bytesOf);
     const compare = addedKeys.map((key): Compare => ({ key, target: 'version', result: 'equal', number: 0 }));
     const puts = addedKeys.map((key): Operation => ({ type: 'put', key, value: owner }));
-    const deletes = dropped.map((key): Operation => ({ type: 'deleteRange', key }));
+    const deletes = releasedKeys.map((key): Operation => ({ type: 'deleteRange', key }));
     return mergeCompanions(
       { compare, operations: [...puts, ...deletes] },
       addressCompanions(this.#world, oldService, newService),
@@ -123,9 +123,9 @@ export class ServiceAllocator {
   }
 
   /** In a dry run, Kubernetes returns a different message for an address outside the ranges. */
-  async #checkDryRun({ metadata, spec }: Service, held: ReadonlySet<string>): Promise<void> {
+  async #checkDryRun({ metadata, spec }: Service, heldKeys: ReadonlySet<string>): Promise<void> {
     for (const address of spec?.clusterIPs ?? []) {
-      if (address === 'None' || held.has(addressKey(address)) || (await this.#serves(address))) continue;
+      if (address === 'None' || heldKeys.has(addressKey(address)) || (await this.#serves(address))) continue;
       const range = this.#ranges.find(({ family }) => family === ipFamilyOf(address)) ?? this.#ranges[0];
       const why = `the provided IP (${address}) is not in the valid range. The range of valid IPs is ${range?.cidrText}`;
       throw statusErrors.invalid(serviceKind, metadata.name, [
@@ -134,18 +134,18 @@ export class ServiceAllocator {
     }
   }
 
-  async #allocate(service: Service, held: ReadonlySet<string>): Promise<void> {
+  async #allocate(service: Service, heldKeys: ReadonlySet<string>): Promise<void> {
     const { spec } = service;
     if (spec === undefined) return;
     const errors = [
-      ...(await this.#allocateAddresses(spec, held)),
-      ...(spec.type === 'ExternalName' ? [] : await this.#allocatePorts(spec, held)),
+      ...(await this.#allocateAddresses(spec, heldKeys)),
+      ...(spec.type === 'ExternalName' ? [] : await this.#allocatePorts(spec, heldKeys)),
     ];
     if (errors.length > 0) throw statusErrors.invalid(serviceKind, service.metadata.name, errors);
   }
 
   /** Each family of a Service gets an address, unless the Service is headless or only a DNS name. */
-  async #allocateAddresses(spec: ServiceSpec, held: ReadonlySet<string>): Promise<FieldError[]> {
+  async #allocateAddresses(spec: ServiceSpec, heldKeys: ReadonlySet<string>): Promise<FieldError[]> {
     if (spec.type === 'ExternalName') {
       delete spec.clusterIP;
       delete spec.clusterIPs;
@@ -156,7 +156,7 @@ export class ServiceAllocator {
     const addresses = [...(spec.clusterIPs ?? [])];
     for (const [index, family] of (spec.ipFamilies ?? []).entries()) {
       const range = this.#ranges.find((candidate) => candidate.family === family);
-      if (addresses[index] !== undefined) errors.push(...(await this.#addressErrors(addresses, index, held)));
+      if (addresses[index] !== undefined) errors.push(...(await this.#addressErrors(addresses, index, heldKeys)));
       // If the cluster no longer has the Service's second family, the Service keeps the family but gets no
       // address.
       else if (range !== undefined) addresses[index] = await this.#findFreeAddress(range);
@@ -170,7 +170,7 @@ export class ServiceAllocator {
    * Ports with the same number and different protocols share a node port. KEP-1864: load
    * balancers may need no node ports.
    */
-  async #allocatePorts(spec: ServiceSpec, held: ReadonlySet<string>): Promise<FieldError[]> {
+  async #allocatePorts(spec: ServiceSpec, heldKeys: ReadonlySet<string>): Promise<FieldError[]> {
     const { ports = [] } = spec;
     const errors: FieldError[] = [];
     const hasNodePorts = spec.type === 'NodePort' || spec.type === 'LoadBalancer';
@@ -190,17 +190,17 @@ export class ServiceAllocator {
 
         chosenPorts.add(nodePort);
         nodePortByPort.set(port.port, nodePort);
-        errors.push(...(await this.#portErrors(nodePort, field, held)));
+        errors.push(...(await this.#portErrors(nodePort, field, heldKeys)));
       }
     }
-    errors.push(...(await this.#allocateHealthCheckPort(spec, { held, chosenPorts })));
+    errors.push(...(await this.#allocateHealthCheckPort(spec, { heldKeys, chosenPorts })));
     return errors;
   }
 
   /** Allocates the port at which load balancers check whether a node has endpoints. */
   async #allocateHealthCheckPort(
     spec: ServiceSpec,
-    { held, chosenPorts }: { readonly held: ReadonlySet<string>; readonly chosenPorts: ReadonlySet<number> },
+    { heldKeys, chosenPorts }: { readonly heldKeys: ReadonlySet<string>; readonly chosenPorts: ReadonlySet<number> },
   ): Promise<FieldError[]> {
     if (!needsHealthCheckPort(spec)) {
       delete spec.healthCheckNodePort;
@@ -211,17 +211,17 @@ export class ServiceAllocator {
     const { healthCheckNodePort: port = 0 } = spec;
     const field = 'spec.healthCheckNodePort';
     if (chosenPorts.has(port)) return [fieldErrors.invalid(field, port, 'provided port is already allocated')];
-    return this.#portErrors(port, field, held);
+    return this.#portErrors(port, field, heldKeys);
   }
 
   async #addressErrors(
     addresses: readonly string[],
     index: number,
-    held: ReadonlySet<string>,
+    heldKeys: ReadonlySet<string>,
   ): Promise<FieldError[]> {
     const address = addresses[index] ?? '';
     const key = addressKey(address);
-    if (held.has(key)) return [];
+    if (heldKeys.has(key)) return [];
     const allocationErrors = (why: string) => [
       fieldErrors.invalid('spec.clusterIPs', addresses, `failed to allocate IP ${address}: ${why}`),
     ];
@@ -241,7 +241,7 @@ export class ServiceAllocator {
    * Returns the ranges of all ServiceCIDRs except the default one, whose range comes from the server's flag.
    */
   async #readExtraRanges(): Promise<ServiceRange[]> {
-    const all = (await this.#storage.fresh(serviceCidrKind)).all().map(({ object }): ServiceCIDR => object);
+    const all = (await this.#storage.consistentCache(serviceCidrKind)).all().map(({ object }): ServiceCIDR => object);
     return all
       .filter(({ metadata }) => metadata.name !== 'kubernetes' && metadata.deletionTimestamp === undefined)
       .flatMap(({ spec }) => spec?.cidrs ?? [])
@@ -249,9 +249,9 @@ export class ServiceAllocator {
       .map((text) => new ServiceRange(text));
   }
 
-  async #portErrors(port: number, field: string, held: ReadonlySet<string>): Promise<FieldError[]> {
+  async #portErrors(port: number, field: string, heldKeys: ReadonlySet<string>): Promise<FieldError[]> {
     const key = `${portPrefix}${port}`;
-    if (held.has(key)) return [];
+    if (heldKeys.has(key)) return [];
     if (this.#isOutOfRange(key)) {
       const { first, last } = this.#nodePorts.range ?? nodePortRangeDefault;
       return [
@@ -293,9 +293,9 @@ export class ServiceAllocator {
     const findFreeIn = async (range: ServiceRange): Promise<string | undefined> => {
       const { first, count } = range.dynamicBand;
       for (;;) {
-        const free = count > 0 ? this.#pick(count, (index) => !taken.has(range.addressAt(first + index))) : undefined;
-        if (free === undefined) return undefined;
-        const address = range.addressAt(first + free);
+        const freeIndex = count > 0 ? this.#pick(count, (index) => !taken.has(range.addressAt(first + index))) : undefined;
+        if (freeIndex === undefined) return undefined;
+        const address = range.addressAt(first + freeIndex);
         if (range.serves(address) && !(await this.#isTaken(`${objectPrefix}${address}`))) return address;
         taken.add(address);
       }
@@ -317,11 +317,11 @@ export class ServiceAllocator {
     if (first !== undefined) return first;
     const { first: nodePortMin, last: nodePortMax } = this.#nodePorts.range ?? nodePortRangeDefault;
     const count = nodePortMax - nodePortMin + 1;
-    const free =
+    const freeIndex =
       this.#pick(count, (index) => isFree(nodePortMin + index) && !preferred.includes(nodePortMin + index)) ??
       this.#pick(count, (index) => isFree(nodePortMin + index));
-    if (free === undefined) throw statusErrors.internal('failed to allocate a nodePort: range is full');
-    return nodePortMin + free;
+    if (freeIndex === undefined) throw statusErrors.internal('failed to allocate a nodePort: range is full');
+    return nodePortMin + freeIndex;
   }
 
   /** Returns the first free position after a random start. */
@@ -349,6 +349,6 @@ function allocationKeys(service: Service | undefined): Set<string> {
   const nodePorts = (ports ?? []).flatMap((port) =>
     port.nodePort === undefined || port.nodePort === 0 ? [] : [`${portPrefix}${port.nodePort}`],
   );
-  const healthCheck = healthCheckNodePort === 0 ? [] : [`${portPrefix}${healthCheckNodePort}`];
-  return new Set([...addresses.map(addressKey), ...nodePorts, ...healthCheck]);
+  const healthCheckKeys = healthCheckNodePort === 0 ? [] : [`${portPrefix}${healthCheckNodePort}`];
+  return new Set([...addresses.map(addressKey), ...nodePorts, ...healthCheckKeys]);
 }

@@ -6,15 +6,15 @@ import { isOpenSslError } from './key-pair.js';
 /** Validates that a ClusterTrustBundle contains only distinct CA certificates. */
 export const trustBundleStrategy: Strategy = {
   validate: ({ spec }: ClusterTrustBundle) =>
-    bundleErrors(pemBlocks(Buffer.from(spec.trustBundle).toString('base64'))).map((fault) =>
-      fieldErrors.invalid('spec.trustBundle', '<value omitted>', fault),
+    bundleErrors(pemBlocks(Buffer.from(spec.trustBundle).toString('base64'))).map((problem) =>
+      fieldErrors.invalid('spec.trustBundle', '<value omitted>', problem),
     ),
 };
 
 function bundleErrors(blocks: readonly PemBlock[]): string[] {
   if (blocks.length === 0) return ['at least one trust anchor must be provided'];
-  const faults = blocks.map(anchorError).flatMap((fault, index) => (fault ? `entry ${index} ${fault}` : []));
-  if (faults.length > 0) return faults;
+  const problems = blocks.map(anchorError).flatMap((problem, index) => (problem ? `entry ${index} ${problem}` : []));
+  if (problems.length > 0) return problems;
   const indicesByPem = new Map<string, number[]>();
   for (const [index, { text }] of blocks.entries())
     indicesByPem.set(text, [...(indicesByPem.get(text) ?? []), index]);

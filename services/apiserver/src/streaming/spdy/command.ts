@@ -24,7 +24,7 @@ export async function relayCommandOverSpdy(
   const { stream: kubelet, requestedStreams } = upgrade;
   const streamsByChannel = new Map<number, SpdyStream>();
   const channelByStreamId = new Map<number, number>();
-  const expected = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => requestedStreams[name])]
+  const expectedChannels = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => requestedStreams[name])]
     .map((name) => channelByStreamType[name])
     .concat(requestedStreams.tty ? [channels.resize] : []);
   let resolveAllOpen: () => void = () => {};
@@ -37,14 +37,14 @@ export async function relayCommandOverSpdy(
       if (channel === undefined) return;
       streamsByChannel.set(channel, stream);
       channelByStreamId.set(stream.id, channel);
-      if (expected.every((streamType) => streamType !== undefined && streamsByChannel.has(streamType))) resolveAllOpen();
+      if (expectedChannels.every((streamType) => streamType !== undefined && streamsByChannel.has(streamType))) resolveAllOpen();
     },
     onData: async ({ id }, payload) => {
       const channel = channelByStreamId.get(id);
       if (channel !== undefined) kubelet.send({ head: { channel }, payload });
       if (kubelet.queuedBytes > queuedBytesMax) await kubelet.writable();
     },
-    ended: ({ id }) => {
+    onEnd: ({ id }) => {
       const channel = channelByStreamId.get(id);
       if (channel === channels.stdin) kubelet.send({ head: { channel, end: true }, payload: noBytes });
     },

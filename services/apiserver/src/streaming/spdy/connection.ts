@@ -27,7 +27,7 @@ export interface SpdyHandlers {
   opened(stream: SpdyStream): void;
   onData(stream: SpdyStream, payload: Uint8Array): Promise<void> | void;
   /** The client has closed its side of the stream. */
-  ended(stream: SpdyStream): void;
+  onEnd(stream: SpdyStream): void;
   reset(stream: SpdyStream): void;
 }
 
@@ -64,7 +64,7 @@ export class SpdyConnection {
     const reader = new FrameReader();
     try {
       for await (const chunk of this.#transport.source)
-        for (const frame of reader.push(chunk)) await this.#handle(frame);
+        for (const frame of reader.push(chunk)) await this.#handleFrame(frame);
     } finally {
       this.#codec.close();
       for (const stream of this.#streams.values()) this.#handlers.reset(stream);
@@ -73,7 +73,7 @@ export class SpdyConnection {
     }
   }
 
-  async #handle(frame: Frame): Promise<void> {
+  async #handleFrame(frame: Frame): Promise<void> {
     switch (frame.type) {
       case 'synStream':
         return this.#acceptStream(frame.stream, frame.block, frame.fin);
@@ -141,6 +141,6 @@ export class SpdyConnection {
     if (stream.remoteClosed) return;
     stream.remoteClosed = true;
     if (stream.localClosed()) this.#streams.delete(stream.id);
-    this.#handlers.ended(stream);
+    this.#handlers.onEnd(stream);
   }
 }

@@ -7,7 +7,7 @@ import { SpdyConnection, type SpdyStream } from './connection.js';
 
 interface StreamPair {
   dataStream?: SpdyStream;
-  error?: SpdyStream;
+  errorStream?: SpdyStream;
   kubelet?: WireStream;
 }
 
@@ -27,18 +27,18 @@ export async function portForwardOverSpdy(
     pairs.set(id, pair);
     return pair;
   };
-  const forget = (stream: SpdyStream) => pairs.delete(stream.headers.get('requestid') ?? `${stream.id}`);
+  const removePair = (stream: SpdyStream) => pairs.delete(stream.headers.get('requestid') ?? `${stream.id}`);
   const connection = new SpdyConnection(transport, {
     opened: (stream) => {
       const pair = pairFor(stream);
-      if (stream.headers.get('streamtype') === 'error') pair.error = stream;
+      if (stream.headers.get('streamtype') === 'error') pair.errorStream = stream;
       else pair.dataStream = stream;
-      const { dataStream, error } = pair;
-      if (dataStream === undefined || error === undefined || pair.kubelet !== undefined) return;
+      const { dataStream, errorStream } = pair;
+      if (dataStream === undefined || errorStream === undefined || pair.kubelet !== undefined) return;
       const port = Number(dataStream.headers.get('port'));
       const kubelet = upgrade.dial(port);
       pair.kubelet = kubelet;
-      void relay(kubelet, dataStream, error, port).finally(() => forget(dataStream));
+      void relay(kubelet, dataStream, errorStream, port).finally(() => removePair(dataStream));
     },
     onData: async (stream, payload) => {
       const { kubelet, dataStream } = pairFor(stream);
@@ -46,14 +46,14 @@ export async function portForwardOverSpdy(
       kubelet.send({ head: null, payload });
       if (kubelet.queuedBytes > queuedBytesMax) await kubelet.writable();
     },
-    ended: (stream) => {
+    onEnd: (stream) => {
       const pair = pairs.get(stream.headers.get('requestid') ?? '');
       if (pair?.dataStream === stream) pair.kubelet?.end();
     },
     reset: (stream) => {
       const pair = pairs.get(stream.headers.get('requestid') ?? '');
       pair?.kubelet?.fail(new WireError('canceled', 'the client closed the connection'));
-      forget(stream);
+      removePair(stream);
     },
   });
   try {
@@ -63,14 +63,14 @@ export async function portForwardOverSpdy(
   }
 }
 
-async function relay(kubelet: WireStream, dataStream: SpdyStream, error: SpdyStream, port: number): Promise<void> {
+async function relay(kubelet: WireStream, dataStream: SpdyStream, errorStream: SpdyStream, port: number): Promise<void> {
   try {
     for await (const { payload } of kubelet) if (payload.length > 0) await dataStream.write(payload);
   } catch (failure) {
     const reason = messageOf(failure);
     const text = `error forwarding port ${port}: ${reason}`;
-    await error.write(new TextEncoder().encode(text));
+    await errorStream.write(new TextEncoder().encode(text));
   }
   await dataStream.end();
-  await error.end();
+  await errorStream.end();
 }

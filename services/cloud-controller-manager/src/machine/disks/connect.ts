@@ -1,8 +1,8 @@
 import { controllerCalls } from '@kubelab/wire/csi';
-import { createGrpcClient, exchangeOf, GrpcChannel, serveGrpc } from '@kubelab/wire/grpc';
+import { createGrpcClient, createDispatcher, GrpcChannel, serveGrpc } from '@kubelab/wire/grpc';
 import { waitForAbort, type World } from '@kubelab/world';
 import type { Disks } from '../../provider.js';
-import { diskController } from './controller-plugin.js';
+import { createDiskController } from './controller-plugin.js';
 import { DiskFolder } from './folder.adapter.js';
 
 /** The timeout is long, because CreateVolume copies all data of a clone before it returns. */
@@ -31,12 +31,12 @@ export async function connectDisks(
   await world.disk.makeDirectory(directory, { private: true });
   await world.disk.makeDirectory(`${directory}/.state`);
   const socket = `${directory}/.state/${instance}.sock`;
-  const plugin = diskController(new DiskFolder(world, directory), hasNode);
-  const server = await serveGrpc(socket, exchangeOf(controllerCalls, plugin));
+  const plugin = createDiskController(new DiskFolder(world, directory), hasNode);
+  const server = await serveGrpc(socket, createDispatcher(controllerCalls, plugin));
   const channel = new GrpcChannel(socket);
   void waitForAbort(signal).then(() => {
     channel.close();
     return server.close();
   });
-  return createGrpcClient(controllerCalls, channel.exchange(callTimeoutMs));
+  return createGrpcClient(controllerCalls, channel.createExchange(callTimeoutMs));
 }

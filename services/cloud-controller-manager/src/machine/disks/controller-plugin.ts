@@ -10,7 +10,7 @@ import {
 import { GrpcError, grpcCode, required } from '@kubelab/wire/grpc';
 import type { DiskFolder, DiskRecord } from './folder.adapter.js';
 
-const defaultBytes = 2 ** 30;
+const defaultSizeBytes = 2 ** 30;
 const { invalidArgument, notFound, failedPrecondition, outOfRange } = grpcCode;
 
 /** The store of disks, which tests replace. */
@@ -20,7 +20,7 @@ export type DiskStore = Pick<DiskFolder, keyof DiskFolder>;
  * Implements the CSI Identity and Controller services of the built-in disk driver, whose volumes are
  * directories. The CSI node ID is the Node's name.
  */
-export function diskController(disks: DiskStore, hasNode: (name: string) => boolean): ControllerPlugin {
+export function createDiskController(disks: DiskStore, hasNode: (name: string) => boolean): ControllerPlugin {
   return {
     ...identityOf(diskDriver),
     controllerGetCapabilities: () => ({
@@ -44,15 +44,15 @@ export function diskController(disks: DiskStore, hasNode: (name: string) => bool
       if (await disks.attach(volumeId, nodeId)) return {};
       throw new GrpcError(
         failedPrecondition,
-        `disk ${volumeId} is attached to ${await disks.holderOf(volumeId)}`,
+        `disk ${volumeId} is attached to ${await disks.attachedNodeOf(volumeId)}`,
       );
     },
     controllerUnpublishVolume: async ({ volumeId, nodeId }) => {
       required({ volumeId });
-      const holder = isDiskName(volumeId) ? await disks.holderOf(volumeId) : undefined;
-      if (holder === undefined || (nodeId !== '' && nodeId !== holder)) return {};
-      if (await disks.detach(volumeId, holder)) return {};
-      const message = `a pod on ${holder} still has the disk and cannot be ended; if the node is frozen, resume or kill it`;
+      const attachedNode = isDiskName(volumeId) ? await disks.attachedNodeOf(volumeId) : undefined;
+      if (attachedNode === undefined || (nodeId !== '' && nodeId !== attachedNode)) return {};
+      if (await disks.detach(volumeId, attachedNode)) return {};
+      const message = `a pod on ${attachedNode} still has the disk and cannot be ended; if the node is frozen, resume or kill it`;
       throw new GrpcError(grpcCode.unavailable, message);
     },
     validateVolumeCapabilities: async ({ volumeId, volumeCapabilities }) => {
@@ -91,9 +91,9 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
   const existingDisk = await disks.find(volumeId);
   if (existingDisk !== undefined) {
     const { requiredBytes = 0, limitBytes = 0 } = capacityRange ?? {};
-    const fits =
+    const isSizeInRange =
       existingDisk.capacityBytes >= requiredBytes && (limitBytes === 0 || existingDisk.capacityBytes <= limitBytes);
-    if (existingDisk.capacityBytes > 0 && (!fits || existingDisk.source !== source))
+    if (existingDisk.capacityBytes > 0 && (!isSizeInRange || existingDisk.source !== source))
       throw new GrpcError(grpcCode.alreadyExists, `disk ${volumeId} exists with another size or source`);
     return { volume: { volumeId, capacityBytes: existingDisk.capacityBytes, contentSource } };
   }
@@ -116,9 +116,9 @@ async function listVolumes(disks: DiskStore, { maxEntries, startingToken }: Requ
   const ids = maxEntries > 0 ? remainingIds.slice(0, maxEntries) : remainingIds;
   const entries = [];
   for (const volumeId of ids) {
-    const holder = await disks.holderOf(volumeId);
+    const attachedNode = await disks.attachedNodeOf(volumeId);
     const volume = { volumeId, capacityBytes: (await disks.find(volumeId))?.capacityBytes };
-    entries.push({ volume, status: { publishedNodeIds: holder === undefined ? [] : [holder] } });
+    entries.push({ volume, status: { publishedNodeIds: attachedNode === undefined ? [] : [attachedNode] } });
   }
   return { entries, nextToken: ids.length < remainingIds.length ? `after:${ids.at(-1)}` : '' };
 }
@@ -130,11 +130,11 @@ async function requireDisk(disks: DiskStore, id: string): Promise<DiskRecord> {
 }
 
 async function assertDetached(disks: DiskStore, id: string, action: string): Promise<void> {
-  const holder = await disks.holderOf(id);
-  if (holder !== undefined)
+  const attachedNode = await disks.attachedNodeOf(id);
+  if (attachedNode !== undefined)
     throw new GrpcError(
       failedPrecondition,
-      `disk ${id} is attached to ${holder}; it is ${action} when no pod uses it`,
+      `disk ${id} is attached to ${attachedNode}; it is ${action} when no pod uses it`,
     );
 }
 
@@ -142,7 +142,7 @@ function chooseSize(range: CapacityRange | undefined): number {
   const { requiredBytes = 0, limitBytes = 0 } = range ?? {};
   if (requiredBytes < 0 || limitBytes < 0 || (limitBytes > 0 && limitBytes < requiredBytes))
     throw new GrpcError(outOfRange, 'no size is within the capacity range');
-  return requiredBytes || limitBytes || defaultBytes;
+  return requiredBytes || limitBytes || defaultSizeBytes;
 }
 
 function unsupportedReason(capabilities: readonly VolumeCapability[]): string | undefined {

@@ -78,7 +78,7 @@ export class DiskFolder {
     });
     if (exitCode !== 0)
       throw new GrpcError(grpcCode.internal, `the copy failed: ${new TextDecoder().decode(stderr).trim()}`);
-    if ((await this.holderOf(source)) !== undefined)
+    if ((await this.attachedNodeOf(source)) !== undefined)
       throw new GrpcError(grpcCode.aborted, `disk ${source} was attached while it was copied`);
   }
 
@@ -88,7 +88,7 @@ export class DiskFolder {
   }
 
   /** Returns the node to which the disk is attached, even while a detach is in progress. */
-  async holderOf(id: string): Promise<string | undefined> {
+  async attachedNodeOf(id: string): Promise<string | undefined> {
     return (await listDirectory(diskPaths(this.#root, id).attachmentsFolder))[0];
   }
 
@@ -98,13 +98,13 @@ export class DiskFolder {
    */
   async attach(id: string, node: string): Promise<boolean> {
     const { data, state, attachmentsFolder, device } = diskPaths(this.#root, id);
-    if ((await this.holderOf(id)) !== node) {
+    if ((await this.attachedNodeOf(id)) !== node) {
       await mkdir(state, { recursive: true });
       const temporaryDirectory = await mkdtemp(`${state}/attaching-`);
       await mkdir(`${temporaryDirectory}/${node}`);
       await rename(temporaryDirectory, attachmentsFolder).catch(ignoring('ENOTEMPTY', 'EEXIST'));
       await rm(temporaryDirectory, { recursive: true, force: true });
-      if ((await this.holderOf(id)) !== node) return false;
+      if ((await this.attachedNodeOf(id)) !== node) return false;
     }
     await symlink(relative(dirname(device(node)), data), device(node)).catch(ignoring('EEXIST'));
     return true;
@@ -119,10 +119,10 @@ export class DiskFolder {
     const { attachment, device } = diskPaths(this.#root, id);
     await rm(device(node), { force: true });
     const guardPipeNames = (await listDirectory(attachment(node))).filter((name) => name.startsWith(diskGuardPrefix));
-    const guards = guardPipeNames.map((name) => `${attachment(node)}/${name}`);
+    const guardPipes = guardPipeNames.map((name) => `${attachment(node)}/${name}`);
     const deadlineAtMs = clock.monotonicMs() + guardWaitMs;
-    for (const guard of guards)
-      while (await writeToPipe(guard, 'end\n')) {
+    for (const guardPipe of guardPipes)
+      while (await writeToPipe(guardPipe, 'end\n')) {
         if (clock.monotonicMs() > deadlineAtMs) return false;
         await timers.sleep(guardPollMs);
       }

@@ -10,7 +10,7 @@ const clusterInfoKey = 'kube-public/cluster-info';
 const signaturePrefix = 'jws-kubeconfig-';
 
 const isToken = ({ type, metadata }: Secret) => type === tokenType && metadata.namespace === 'kube-system';
-const fieldOf = (secret: Secret | undefined, key: string) =>
+const decodeField = (secret: Secret | undefined, key: string) =>
   Buffer.from(secret?.data?.[key] ?? '', 'base64').toString();
 
 /**
@@ -22,12 +22,12 @@ export const tokenCleaner: Controller = {
   workers: 1,
   start: (context, queue) => {
     const secrets = context.informer<Secret>(secretKind);
-    secrets.handle({ changed: (secret) => isToken(secret) && queue.add(keyOf(secret)) });
+    secrets.addHandlers({ changed: (secret) => isToken(secret) && queue.add(keyOf(secret)) });
     return async (key, callContext) => {
       const secret = secrets.get(key);
-      const expires = fieldOf(secret, 'expiration');
-      if (secret === undefined || secret.type !== tokenType || expires === '') return undefined;
-      const remainingMs = Date.parse(expires) - context.world.clock.nowMs();
+      const expiration = decodeField(secret, 'expiration');
+      if (secret === undefined || secret.type !== tokenType || expiration === '') return undefined;
+      const remainingMs = Date.parse(expiration) - context.world.clock.nowMs();
       if (remainingMs > 0) {
         queue.addAfter(key, Math.min(remainingMs, waitMaxMs));
         return undefined;
@@ -56,8 +56,8 @@ export const bootstrapSigner: Controller = {
     const secrets = context.informer<Secret>(secretKind);
     const maps = context.informer<ConfigMap>(configMapKind);
     const tokenChanged = (secret: Secret) => isToken(secret) && queue.add(clusterInfoKey);
-    secrets.handle({ changed: tokenChanged, deleted: tokenChanged });
-    maps.handle({ changed: (map) => keyOf(map) === clusterInfoKey && queue.add(clusterInfoKey) });
+    secrets.addHandlers({ changed: tokenChanged, deleted: tokenChanged });
+    maps.addHandlers({ changed: (map) => keyOf(map) === clusterInfoKey && queue.add(clusterInfoKey) });
     return async (key, callContext) => {
       const map = maps.get(key);
       const kubeconfig = map?.data?.kubeconfig;
@@ -69,7 +69,7 @@ export const bootstrapSigner: Controller = {
           .list()
           .filter((secret) => isToken(secret) && canSign(secret, nowMs))
           .map((secret) => [
-            `${signaturePrefix}${fieldOf(secret, 'token-id')}`,
+            `${signaturePrefix}${decodeField(secret, 'token-id')}`,
             signature(kubeconfig, secret),
           ]),
       ]);
@@ -81,14 +81,14 @@ export const bootstrapSigner: Controller = {
 };
 
 function canSign(token: Secret, nowMs: number): boolean {
-  const id = fieldOf(token, 'token-id');
-  const expires = fieldOf(token, 'expiration');
+  const id = decodeField(token, 'token-id');
+  const expiration = decodeField(token, 'expiration');
   return (
     /^[a-z0-9]{6}$/.test(id) &&
     token.metadata.name === `bootstrap-token-${id}` &&
-    fieldOf(token, 'token-secret') !== '' &&
-    fieldOf(token, 'usage-bootstrap-signing') === 'true' &&
-    (expires === '' || Date.parse(expires) > nowMs)
+    decodeField(token, 'token-secret') !== '' &&
+    decodeField(token, 'usage-bootstrap-signing') === 'true' &&
+    (expiration === '' || Date.parse(expiration) > nowMs)
   );
 }
 
@@ -96,8 +96,8 @@ function canSign(token: Secret, nowMs: number): boolean {
  * Returns a JWS without its content (RFC 7515, appendix F). kubeadm verifies the signature by recomputing it.
  */
 function signature(content: string, token: Secret): string {
-  const encoded = (text: string) => Buffer.from(text).toString('base64url');
-  const header = encoded(JSON.stringify({ alg: 'HS256', kid: fieldOf(token, 'token-id') }));
-  const hmac = createHmac('sha256', fieldOf(token, 'token-secret')).update(`${header}.${encoded(content)}`);
+  const toBase64Url = (text: string) => Buffer.from(text).toString('base64url');
+  const header = toBase64Url(JSON.stringify({ alg: 'HS256', kid: decodeField(token, 'token-id') }));
+  const hmac = createHmac('sha256', decodeField(token, 'token-secret')).update(`${header}.${toBase64Url(content)}`);
   return `${header}..${hmac.digest('base64url')}`;
 }

@@ -56,10 +56,10 @@ export function rejectionReason(
 ): string | undefined {
   if (signerName !== clientSigner)
     return nodeRejectionReason(signerName === servingSigner, requested, usages);
-  const extra = usages.find(
+  const invalidUsage = usages.find(
     (usage) => !['digital signature', 'key encipherment', 'client auth'].includes(usage),
   );
-  if (extra !== undefined) return `invalid usage for client certificate: ${extra}`;
+  if (invalidUsage !== undefined) return `invalid usage for client certificate: ${invalidUsage}`;
   return usages.includes('client auth')
     ? undefined
     : 'missing required usage for client certificate: client auth';
@@ -91,7 +91,7 @@ export const certificateApprover: Controller = {
   workers: 1,
   start: (context, queue) => {
     const requests = context.informer<Csr>(certificateRequestKind);
-    requests.handle({
+    requests.addHandlers({
       changed: (request, _old, trace) => !isDecided(request) && queue.add(keyOf(request), trace),
     });
     return async (key, callContext) => {
@@ -175,7 +175,7 @@ export const certificateSigner: Controller = {
       !isTrue(status?.conditions, 'Denied') &&
       !isTrue(status?.conditions, 'Failed') &&
       (status?.certificate ?? '') === '';
-    requests.handle({
+    requests.addHandlers({
       changed: (request, _old, trace) => needsSigning(request) && queue.add(keyOf(request), trace),
     });
     return async (key, callContext) => {
@@ -213,7 +213,7 @@ export const certificateSigner: Controller = {
 };
 
 /** Deletes old requests (csrcleaner). */
-export const certificateCleaner = createCleaner('csrcleaner', certificateRequestKind, expiresAtMs);
+export const certificateCleaner = createCleaner('csrcleaner', certificateRequestKind, csrExpiryMsOf);
 
 /**
  * Deletes PodCertificateRequests after 15 minutes. A kubelet creates a new request if its request is deleted
@@ -238,7 +238,7 @@ function createCleaner<T extends KubeObject>(
     workers: 1,
     start: (context, queue) => {
       const requests = context.informer<T>(kind);
-      requests.handle({ changed: (request) => queue.add(keyOf(request)) });
+      requests.addHandlers({ changed: (request) => queue.add(keyOf(request)) });
       return async (key, callContext) => {
         const request = requests.get(key);
         if (request === undefined) return undefined;
@@ -256,7 +256,7 @@ function createCleaner<T extends KubeObject>(
  * Returns when a request is deleted: an hour after its decision, or a day after its creation if it is still
  * pending.
  */
-export function expiresAtMs({ metadata, status }: Csr): number {
+export function csrExpiryMsOf({ metadata, status }: Csr): number {
   const createdAtMs = Date.parse(metadata.creationTimestamp ?? '');
   const decisions = (status?.conditions ?? []).filter(({ type }) => /^(Approved|Denied|Failed)$/.test(type));
   const expiryTimesMs = decisions.map(({ type, lastUpdateTime }) => {

@@ -17,7 +17,7 @@ export const clusterRoleAggregationController: Controller = {
     const enqueueAggregated = (_role: ClusterRole) => {
       for (const role of roles.list()) if (role.aggregationRule !== undefined) queue.add(role.metadata.name);
     };
-    roles.handle({ changed: enqueueAggregated, deleted: enqueueAggregated });
+    roles.addHandlers({ changed: enqueueAggregated, deleted: enqueueAggregated });
     return async (name, callContext) => {
       const role = roles.get(name);
       const rules = role === undefined ? undefined : aggregatedRules(role, roles.list());

@@ -30,13 +30,13 @@ export const serviceAccountTokenController: Controller = {
     const secrets = context.informer<Secret>(secretKind);
     const accounts = context.informer<ServiceAccount>(serviceAccountKind);
     const enqueueIfToken = (secret: Secret) => secret.type === tokenType && queue.add(keyOf(secret));
-    secrets.handle({ changed: enqueueIfToken, deleted: enqueueIfToken });
+    secrets.addHandlers({ changed: enqueueIfToken, deleted: enqueueIfToken });
     const enqueueSecretsOf = ({ metadata }: ServiceAccount) => {
       for (const secret of secrets.list())
         if (secret.type === tokenType && secret.metadata.namespace === metadata.namespace)
           if (secret.metadata.annotations?.[nameAnnotation] === metadata.name) queue.add(keyOf(secret));
     };
-    accounts.handle({ changed: enqueueSecretsOf, deleted: enqueueSecretsOf });
+    accounts.addHandlers({ changed: enqueueSecretsOf, deleted: enqueueSecretsOf });
     return async (key, callContext) => {
       const secret = secrets.get(key);
       if (secret === undefined) await removeFromAccounts(context, key, callContext);

@@ -19,7 +19,7 @@ export const trustBundlePublisher: Controller = {
     const spec = { signerName, trustBundle: context.options.caPem };
     // A simulated cluster has no CA.
     if (spec.trustBundle !== '') {
-      bundles.handle({ changed: enqueue, deleted: enqueue });
+      bundles.addHandlers({ changed: enqueue, deleted: enqueue });
       queue.add(signerName);
     }
     return async (_key, callContext) => {

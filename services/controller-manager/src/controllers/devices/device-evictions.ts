@@ -14,7 +14,7 @@ import {
 import type { CallContext } from '@kubelab/client';
 import { ignoringNotFound } from '../../common/claim.js';
 import { withCondition } from '../../common/conditions.js';
-import { disrupt } from '../../common/disrupt.js';
+import { deleteDisruptedPod } from '../../common/disrupt.js';
 import type { ControllerContext } from '../../controller.js';
 import { resourceClaimKind, resourceSliceKind, taintRuleKind } from '../../kinds.js';
 import { isActive } from '../../pods.js';
@@ -43,21 +43,21 @@ export async function evictFromDevices(
     ? context.informer<DeviceTaintRule>(taintRuleKind).list()
     : [];
   const published = publishedTaints(context.informer<ResourceSlice>(resourceSliceKind).list());
-  const uses = deviceUses(context);
-  const dueMs = new Map<Pod, number>();
+  const uses = listDeviceUses(context);
+  const evictionTimesMs = new Map<Pod, number>();
   for (const { pod, device } of uses) {
     const ruleTaints = rules.filter((rule) => taintsDevice(rule, device)).map(({ spec }) => spec.taint);
     for (const taint of [
       ...ruleTaints,
       ...(published.get(`${device.driver}/${device.pool}/${device.device}`) ?? []),
     ])
-      dueMs.set(pod, Math.min(dueMs.get(pod) ?? never, toleratedUntilMs(device, taint)));
+      evictionTimesMs.set(pod, Math.min(evictionTimesMs.get(pod) ?? never, toleratedUntilMs(device, taint)));
   }
   let requeueAfterMs = never;
-  for (const [pod, evictAtMs] of dueMs) {
+  for (const [pod, evictAtMs] of evictionTimesMs) {
     const remainingMs = evictAtMs - world.clock.nowMs();
     if (remainingMs > 0) requeueAfterMs = Math.min(requeueAfterMs, remainingMs);
-    else if (await disrupt(context, pod, disruptionReason, callContext))
+    else if (await deleteDisruptedPod(context, pod, disruptionReason, callContext))
       events.record(pod, {
         type: 'Normal',
         reason: 'DeviceTaintManagerEviction',
@@ -68,7 +68,7 @@ export async function evictFromDevices(
   return requeueAfterMs === never ? undefined : { requeueAfterMs };
 }
 
-function deviceUses(context: ControllerContext): DeviceUse[] {
+function listDeviceUses(context: ControllerContext): DeviceUse[] {
   const claims = context.informer<ResourceClaim>(resourceClaimKind).list();
   return claims.flatMap(({ metadata, status }) =>
     (status?.reservedFor ?? []).flatMap(({ name, uid }) => {
@@ -114,13 +114,13 @@ async function reportProgress(
     ({ device }) => taintsDevice(rule, device) && toleratedUntilMs(device, taint) < never,
   );
   const affectedPodCount = new Set(affectedUses.map(({ pod }) => pod)).size;
-  const evicts = rule.spec.taint.effect === taint.effect;
+  const isNoExecute = rule.spec.taint.effect === taint.effect;
   const progress = affectedPodCount > 0 ? 'PodsPendingEviction' : 'Completed';
   const condition = {
     type: 'EvictionInProgress',
-    status: evicts && affectedPodCount > 0 ? 'True' : 'False',
-    reason: evicts ? progress : 'NoEffect',
-    message: `Pods that ${evicts ? 'await their eviction' : 'the effect NoExecute would evict'}: ${affectedPodCount}`,
+    status: isNoExecute && affectedPodCount > 0 ? 'True' : 'False',
+    reason: isNoExecute ? progress : 'NoEffect',
+    message: `Pods that ${isNoExecute ? 'await their eviction' : 'the effect NoExecute would evict'}: ${affectedPodCount}`,
     observedGeneration: rule.metadata.generation,
     lastTransitionTime: '',
   };

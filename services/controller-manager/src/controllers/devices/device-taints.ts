@@ -15,8 +15,8 @@ export const deviceTaintController: Controller = {
     const enqueue = () => queue.add('devices');
     for (const kind of [resourceClaimKind, resourceSliceKind, taintRuleKind])
       if (servesKind(context.world, kind))
-        context.informer(kind).handle({ changed: enqueue, deleted: enqueue });
-    context.informer<Pod>(podKind).handle({ changed: ({ spec }) => spec?.resourceClaims && enqueue() });
+        context.informer(kind).addHandlers({ changed: enqueue, deleted: enqueue });
+    context.informer<Pod>(podKind).addHandlers({ changed: ({ spec }) => spec?.resourceClaims && enqueue() });
     return (_key, callContext) => evictFromDevices(context, callContext);
   },
 };

@@ -37,14 +37,14 @@ export const resourceClaimController: Controller = {
       queue.add(`claim ${keyOf(claim)}`);
       enqueuePods(podsByClaim.get(keyOf(claim)));
     };
-    pods.handle({
+    pods.addHandlers({
       changed: (pod) => (isPodDone(pod) ? enqueueClaimsOf(pod) : enqueuePods([pod])),
       deleted: enqueueClaimsOf,
     });
-    claims.handle({ changed: onClaimChanged, deleted: onClaimChanged });
+    claims.addHandlers({ changed: onClaimChanged, deleted: onClaimChanged });
     context
       .informer(claimTemplateKind)
-      .handle({ changed: ({ metadata }) => enqueuePods(pods.inNamespace(metadata.namespace)) });
+      .addHandlers({ changed: ({ metadata }) => enqueuePods(pods.inNamespace(metadata.namespace)) });
     return async (key, callContext) => {
       const [kind, name = ''] = key.split(' ');
       const pod = kind === 'pod' ? pods.get(name) : undefined;
@@ -68,17 +68,17 @@ async function release(context: ControllerContext, claim: ResourceClaim, callCon
   const reservedFor: ResourceClaimConsumerReference[] = [];
   for (const consumer of currentConsumers)
     if (await stillNeeds(context, namespace, consumer, callContext)) reservedFor.push(consumer);
-  const hasShrunk = reservedFor.length < currentConsumers.length;
+  const hasRemovedConsumers = reservedFor.length < currentConsumers.length;
   const isUnused = reservedFor.length === 0;
   if (
     isUnused &&
     finalizers.includes(allocatedClaimFinalizer) &&
-    (hasShrunk || deletionTimestamp !== undefined)
+    (hasRemovedConsumers || deletionTimestamp !== undefined)
   ) {
-    const freed = await client.updateStatus({ ...claim, status: {} }, callContext);
+    const deallocatedClaim = await client.updateStatus({ ...claim, status: {} }, callContext);
     const otherFinalizers = finalizers.filter((entry) => entry !== allocatedClaimFinalizer);
-    await client.update({ ...freed, metadata: { ...freed.metadata, finalizers: otherFinalizers } }, callContext);
-  } else if (hasShrunk)
+    await client.update({ ...deallocatedClaim, metadata: { ...deallocatedClaim.metadata, finalizers: otherFinalizers } }, callContext);
+  } else if (hasRemovedConsumers)
     await client.updateStatus({ ...claim, status: { ...claim.status, reservedFor } }, callContext);
   // Delete the claim of a finished pod now. The garbage collector would wait until the pod is deleted.
   const owner = controllerOf(claim);

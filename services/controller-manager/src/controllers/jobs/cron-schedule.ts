@@ -15,7 +15,7 @@ export interface Schedule {
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 const dayMs = 24 * hourMs;
-const horizonMs = 5 * 366 * dayMs;
+const searchHorizonMs = 5 * 366 * dayMs;
 
 /** Throws ScheduleError for an invalid schedule or an unknown time zone. */
 export function parseSchedule(text: string, timeZone = 'UTC'): Schedule {
@@ -42,7 +42,7 @@ interface WallClockTime {
 type Zone = (ms: number) => WallClockTime;
 
 function zoneOf(timeZone: string): Zone {
-  let format: Intl.DateTimeFormat;
+  let formatter: Intl.DateTimeFormat;
   try {
     const numeric = 'numeric' as const;
     const fields = {
@@ -53,12 +53,12 @@ function zoneOf(timeZone: string): Zone {
       minute: numeric,
       second: numeric,
     };
-    format = new Intl.DateTimeFormat('en-US', { timeZone, hourCycle: 'h23', ...fields });
+    formatter = new Intl.DateTimeFormat('en-US', { timeZone, hourCycle: 'h23', ...fields });
   } catch (error) {
     throw new ScheduleError(`unknown time zone ${timeZone}`, { cause: error });
   }
   return (ms) => {
-    const parts = new Map(format.formatToParts(ms).map((part) => [part.type, Number(part.value)]));
+    const parts = new Map(formatter.formatToParts(ms).map((part) => [part.type, Number(part.value)]));
     const partOf = (type: Intl.DateTimeFormatPartTypes) => parts.get(type) ?? 0;
     const wallMs = Date.UTC(partOf('year'), partOf('month') - 1, partOf('day'), partOf('hour'), partOf('minute'), partOf('second'));
     const wall = new Date(wallMs);
@@ -79,7 +79,7 @@ function zoneOf(timeZone: string): Zone {
  */
 function findNextRun(fields: CronFields, zone: Zone, afterMs: number): number | undefined {
   let ms = (Math.floor(afterMs / minuteMs) + 1) * minuteMs;
-  while (ms - afterMs < horizonMs) {
+  while (ms - afterMs < searchHorizonMs) {
     const wall = zone(ms);
     if (!fields.month.values.has(wall.month) || !matchesDay(fields, wall)) {
       ms = nextMidnight(zone, ms, wall);
@@ -98,8 +98,8 @@ function matchesDay({ day, weekday }: CronFields, wall: WallClockTime): boolean 
 
 function nextMidnight(zone: Zone, ms: number, wall: WallClockTime): number {
   const untilMidnightMs = dayMs - (wall.hour * 60 + wall.minute) * minuteMs;
-  const guess = ms + untilMidnightMs;
+  const estimateMs = ms + untilMidnightMs;
   // Correct the estimate if the time zone's offset changed in between.
-  const shifted = guess - (zone(guess).offsetMs - wall.offsetMs);
-  return shifted > ms ? shifted : guess;
+  const shifted = estimateMs - (zone(estimateMs).offsetMs - wall.offsetMs);
+  return shifted > ms ? shifted : estimateMs;
 }

@@ -15,7 +15,7 @@ import type { Controller, ControllerContext } from '../../controller.js';
 import { cronJobKind, jobKind } from '../../kinds.js';
 import { controllerOf, controllerReference, isOwnedBy } from '../../owners.js';
 import { parseSchedule, type Schedule } from './cron-schedule.js';
-import { finishedType } from './job-conditions.js';
+import { finalConditionOf } from './job-conditions.js';
 
 const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 /**
@@ -34,7 +34,7 @@ export const cronJobController: Controller = {
   name: 'cronjob',
   workers: 2,
   start: (context, queue) => {
-    context.informer<CronJob>(cronJobKind).handle({
+    context.informer<CronJob>(cronJobKind).addHandlers({
       changed: (cronJob, _old, trace) => queue.add(keyOf(cronJob), trace),
       deleted: (cronJob) => queue.add(keyOf(cronJob)),
     });
@@ -42,7 +42,7 @@ export const cronJobController: Controller = {
       const reference = controllerOf(job);
       if (reference?.kind === 'CronJob') queue.add(`${job.metadata.namespace}/${reference.name}`, trace);
     };
-    context.informer<Job>(jobKind).handle({
+    context.informer<Job>(jobKind).addHandlers({
       changed: (job, _old, trace) => enqueueOwner(job, trace),
       deleted: enqueueOwner,
     });
@@ -61,7 +61,7 @@ async function reconcile(
   const { deletionTimestamp } = cronJob.metadata;
   const jobs = await jobsOf(context, cronJob, callContext);
   const removed = await pruneHistory(context, cronJob, jobs, callContext);
-  const { status, ended, unexpected } = computeStatus(cronJob, jobs, removed);
+  const { status, jobEvents, unexpected } = computeStatus(cronJob, jobs, removed);
   for (const { metadata } of unexpected) {
     const message = `Saw a job that the controller did not create or forgot: ${metadata.name}`;
     recordEvent(context, cronJob, 'Warning', 'UnexpectedJob', message);
@@ -73,7 +73,7 @@ async function reconcile(
   if (!deepEqual(newStatus, cronJob.status ?? {})) {
     await context.client.for<CronJob>(cronJobKind).updateStatus({ ...cronJob, status: newStatus }, callContext);
     // Record Events only after the status was written, so that a retry after a conflict does not repeat them.
-    for (const [reason, message] of ended) recordEvent(context, cronJob, 'Normal', reason, message);
+    for (const [reason, message] of jobEvents) recordEvent(context, cronJob, 'Normal', reason, message);
   }
   const nowMs = context.world.clock.nowMs();
   const nextRunMs = cronJob.spec.suspend === true ? undefined : schedule?.next(nowMs);
@@ -91,7 +91,7 @@ async function jobsOf(context: ControllerContext, cronJob: CronJob, callContext:
   const jobs: Job[] = [];
   for (const job of context.informer<Job>(jobKind).inNamespace(namespace)) {
     if (!isOwnedBy(job, cronJob)) continue;
-    if (unconfirmed.delete(job.metadata.name) || finishedType(job) !== undefined) jobs.push(job);
+    if (unconfirmed.delete(job.metadata.name) || finalConditionOf(job) !== undefined) jobs.push(job);
     else unconfirmed.add(job.metadata.name);
   }
   unconfirmed.delete('');
@@ -150,17 +150,17 @@ function computeStatus(
   removed: readonly Job[],
 ): {
   readonly status: CronJobStatus;
-  readonly ended: readonly (readonly [reason: string, message: string])[];
+  readonly jobEvents: readonly (readonly [reason: string, message: string])[];
   readonly unexpected: readonly Job[];
 } {
   const oldStatus = cronJob.status ?? {};
-  const ended: [reason: string, message: string][] = [];
+  const jobEvents: [reason: string, message: string][] = [];
   const active: ObjectReference[] = [];
   const unexpected: Job[] = [];
   let successMs = Date.parse(oldStatus.lastSuccessfulTime ?? '1970-01-01T00:00:00Z');
   for (const job of jobs) {
     const { name, uid, annotations } = job.metadata;
-    const type = finishedType(job);
+    const type = finalConditionOf(job);
     const listed = oldStatus.active?.find((reference) => reference.uid === uid);
     // A Job is missing from `status.active` if the controller crashed before the status write. The annotation
     // still identifies the Job as scheduled.
@@ -168,20 +168,20 @@ function computeStatus(
     if (type === undefined && isScheduledJob) active.push(listed ?? referenceTo(job));
     else if (type === undefined) unexpected.push(job);
     else if (listed !== undefined && !removed.includes(job))
-      ended.push(['SawCompletedJob', `Saw completed job: ${name}, condition: ${type}`]);
+      jobEvents.push(['SawCompletedJob', `Saw completed job: ${name}, condition: ${type}`]);
     if (type === 'Complete')
       successMs = Math.max(successMs, Date.parse(job.status?.completionTime ?? '1970-01-01T00:00:00Z'));
   }
   for (const reference of oldStatus.active ?? [])
     if (!jobs.some((job) => job.metadata.uid === reference.uid))
-      ended.push(['MissingJob', `Active job went missing: ${reference.name}`]);
+      jobEvents.push(['MissingJob', `Active job went missing: ${reference.name}`]);
   const { active: _active, lastSuccessfulTime: _last, ...otherFields } = oldStatus;
   const status = {
     ...otherFields,
     ...(active.length === 0 ? {} : { active }),
     ...(successMs === 0 ? {} : { lastSuccessfulTime: timestamp(successMs) }),
   };
-  return { status, ended, unexpected };
+  return { status, jobEvents, unexpected };
 }
 
 function referenceTo(job: Job): ObjectReference {
@@ -211,10 +211,10 @@ export function mostRecentScheduleTime(
 ): { readonly atMs: number | undefined; readonly missed: number } {
   const { startingDeadlineSeconds } = cronJob.spec ?? {};
   const since = cronJob.status?.lastScheduleTime ?? cronJob.metadata.creationTimestamp ?? timestamp(nowMs);
-  const deadlineMs = nowMs - (startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1000;
+  const earliestStartMs = nowMs - (startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1000;
   let atMs: number | undefined;
   let missed = 0;
-  let cursorMs = Math.max(Date.parse(since), deadlineMs);
+  let cursorMs = Math.max(Date.parse(since), earliestStartMs);
   for (
     let nextRunMs = schedule.next(cursorMs);
     nextRunMs !== undefined && nextRunMs <= nowMs;
@@ -393,15 +393,15 @@ async function pruneHistory(
   const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cronJob.spec ?? {};
   const startedAtMsOf = ({ status }: Job) => Date.parse(status?.startTime ?? '9999');
   const byStart = (a: Job, b: Job) => startedAtMsOf(a) - startedAtMsOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1);
-  const excess = (type: 'Complete' | 'Failed', limit: number) => {
-    const finished = jobs.filter(
-      (job) => finishedType(job) === type && job.metadata.deletionTimestamp === undefined,
+  const findExcessJobs = (type: 'Complete' | 'Failed', limit: number) => {
+    const finishedJobs = jobs.filter(
+      (job) => finalConditionOf(job) === type && job.metadata.deletionTimestamp === undefined,
     );
-    return finished.sort(byStart).slice(0, Math.max(0, finished.length - limit));
+    return finishedJobs.sort(byStart).slice(0, Math.max(0, finishedJobs.length - limit));
   };
   const removed = [
-    ...excess('Complete', successfulJobsHistoryLimit),
-    ...excess('Failed', failedJobsHistoryLimit),
+    ...findExcessJobs('Complete', successfulJobsHistoryLimit),
+    ...findExcessJobs('Failed', failedJobsHistoryLimit),
   ];
   for (const job of removed) await removeJob(context, cronJob, job, callContext);
   return removed;

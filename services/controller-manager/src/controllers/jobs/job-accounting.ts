@@ -4,7 +4,7 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { controllerOf } from '../../owners.js';
 import { isActive, isTerminating } from '../../pods.js';
-import { earlierFailures } from './job-backoff.js';
+import { readFailureCounts } from './job-backoff.js';
 import { formatIndexes, parseIndexes } from './job-indexes.js';
 import { indexOf, isFailed, isIndexed, isSucceeded, judgeFailure } from './job-policy.js';
 
@@ -19,7 +19,7 @@ export interface PodAccounting {
   /** The pods whose finalizer may be removed after this status was written. */
   readonly release: readonly Pod[];
   /** The pods that have newly finished. */
-  readonly ended: readonly Pod[];
+  readonly finishedPods: readonly Pod[];
   /**
    * Failed pods by index. Each is counted only after its replacement has inherited the index's failure count.
    */
@@ -37,7 +37,7 @@ export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.include
  * removed. Finally, the uids of pods without a finalizer are removed from the list and added to the counts.
  * After a crash at any point, either the finalizer or the uid still exists. Pure.
  */
-export function countPods(job: Job, pods: readonly Pod[], ending?: EndingCondition): PodAccounting {
+export function countPods(job: Job, pods: readonly Pod[], endingCondition?: EndingCondition): PodAccounting {
   const oldStatus = job.status ?? {};
   const tracked = pods.filter(isTracked);
   const trackedUids = new Set(tracked.map(uidOf));
@@ -52,22 +52,22 @@ export function countPods(job: Job, pods: readonly Pod[], ending?: EndingConditi
   const isNew = (pod: Pod) => !uncountedUids.has(uidOf(pod)) && hasValidIndex(job, pod);
   // Pods that a successful job deletes do not count as failed.
   const isFinished = (pod: Pod) =>
-    isSucceeded(pod) || (isFailed(job, pod) && !(ending === 'SuccessCriteriaMet' && isTerminating(pod)));
-  const ended = tracked.filter((pod) => isNew(pod) && isFinished(pod));
-  const indexes = isIndexed(job.spec) ? countIndexes(job, ended, pods.filter(isActive)) : undefined;
+    isSucceeded(pod) || (isFailed(job, pod) && !(endingCondition === 'SuccessCriteriaMet' && isTerminating(pod)));
+  const finishedPods = tracked.filter((pod) => isNew(pod) && isFinished(pod));
+  const indexes = isIndexed(job.spec) ? countIndexes(job, finishedPods, pods.filter(isActive)) : undefined;
   const retried = indexes?.retried ?? new Map<number, Pod>();
-  const releasesAll = ending !== undefined || job.metadata.deletionTimestamp !== undefined;
+  const releasesAll = endingCondition !== undefined || job.metadata.deletionTimestamp !== undefined;
   const release = tracked
     .filter((pod) => releasesAll || (isFinished(pod) && retried.get(indexOf(pod) ?? -1) !== pod))
     .slice(0, uncountedMax);
   for (const pod of release.filter(isNew)) {
     if (isSucceeded(pod)) {
       if (indexes === undefined) succeeded.push(uidOf(pod));
-    } else if ((isFinished(pod) || ending === 'FailureTarget') && judgeFailure(job, pod).action !== 'Ignore')
+    } else if ((isFinished(pod) || endingCondition === 'FailureTarget') && judgeFailure(job, pod).action !== 'Ignore')
       failed.push(uidOf(pod));
   }
   const status = { ...oldStatus, ...counts, ...indexes?.status, uncountedTerminatedPods: { succeeded, failed } };
-  return { status, release, ended, retried };
+  return { status, release, finishedPods, retried };
 }
 
 const uidOf = ({ metadata }: Pod): string => metadata.uid ?? '';
@@ -84,21 +84,21 @@ export function totalOf(status: JobStatus, field: 'succeeded' | 'failed'): numbe
 /** Updates the completed and failed indexes. Adding an index twice does no harm, so no uids are needed. */
 function countIndexes(
   job: Job,
-  finished: readonly Pod[],
+  finishedPods: readonly Pod[],
   activePods: readonly Pod[],
 ): Pick<PodAccounting, 'status' | 'retried'> {
   const { completions = 0, backoffLimitPerIndex: limit } = job.spec ?? {};
   const completedIndexes = parseIndexes(job.status?.completedIndexes, completions);
-  for (const pod of finished.filter(isSucceeded)) completedIndexes.add(indexOf(pod) ?? 0);
+  for (const pod of finishedPods.filter(isSucceeded)) completedIndexes.add(indexOf(pod) ?? 0);
   const status = { succeeded: completedIndexes.size, completedIndexes: formatIndexes(completedIndexes) };
   const retried = new Map<number, Pod>();
   if (limit === undefined) return { status, retried };
   const failedIndexes = parseIndexes(job.status?.failedIndexes, completions);
-  const failedPods = finished.filter((pod) => !isSucceeded(pod));
-  for (const pod of failedPods.sort((a, b) => earlierFailures(a).all - earlierFailures(b).all)) {
+  const failedPods = finishedPods.filter((pod) => !isSucceeded(pod));
+  for (const pod of failedPods.sort((a, b) => readFailureCounts(a).all - readFailureCounts(b).all)) {
     const { action } = judgeFailure(job, pod);
     const index = indexOf(pod) ?? 0;
-    if (action === 'FailIndex' || (action !== 'Ignore' && earlierFailures(pod).counted >= limit))
+    if (action === 'FailIndex' || (action !== 'Ignore' && readFailureCounts(pod).counted >= limit))
       failedIndexes.add(index);
     else retried.set(index, pod);
   }

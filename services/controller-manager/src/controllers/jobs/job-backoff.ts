@@ -10,7 +10,7 @@ const delaysMs = [10, 20, 40, 80, 160, 320, 600].map((seconds) => seconds * 1000
 const delayMsAfter = (failureCount: number): number => delaysMs[Math.min(failureCount, delaysMs.length) - 1] ?? 0;
 
 /** Returns when the pod's last container exited, or else when it became unready, or else was deleted. */
-function finishedAtMs(pod: Pod): number {
+function finishTimeMsOf(pod: Pod): number {
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
   const exitTimesMs = [...containerStatuses, ...initContainerStatuses].map(({ state }) =>
     Date.parse(state?.terminated?.finishedAt ?? ''),
@@ -35,17 +35,17 @@ export class Backoff {
    */
   readonly #failureTimesMs = new Map<string | undefined, number>();
 
-  note(finished: readonly Pod[]): void {
-    for (const pod of [...finished].sort((a, b) => finishedAtMs(a) - finishedAtMs(b))) {
+  note(finishedPods: readonly Pod[]): void {
+    for (const pod of [...finishedPods].sort((a, b) => finishTimeMsOf(a) - finishTimeMsOf(b))) {
       if (isSucceeded(pod)) this.#failureTimesMs.clear();
-      else this.#failureTimesMs.set(pod.metadata.uid, finishedAtMs(pod));
+      else this.#failureTimesMs.set(pod.metadata.uid, finishTimeMsOf(pod));
       const [oldest] = this.#failureTimesMs.keys();
       if (this.#failureTimesMs.size > delaysMs.length) this.#failureTimesMs.delete(oldest);
     }
   }
 
   /** No pod is created before this time. */
-  get endMs(): number {
+  get endsAtMs(): number {
     return Math.max(0, ...this.#failureTimesMs.values()) + delayMsAfter(this.#failureTimesMs.size);
   }
 }
@@ -54,7 +54,7 @@ export class Backoff {
  * Reads from a pod's annotations how often its index has failed before. The annotations exist only with
  * backoffLimitPerIndex.
  */
-export function earlierFailures({ metadata }: Pod): { counted: number; ignored: number; all: number } {
+export function readFailureCounts({ metadata }: Pod): { counted: number; ignored: number; all: number } {
   const [counted = 0, ignored = 0] = [indexFailureKey, indexIgnoredKey].map((key) =>
     Math.max(0, Number(metadata.annotations?.[key]) || 0),
   );
@@ -62,7 +62,7 @@ export function earlierFailures({ metadata }: Pod): { counted: number; ignored: 
 }
 
 export function indexBackoffEndMs(failedPod: Pod | undefined): number {
-  return failedPod === undefined ? 0 : finishedAtMs(failedPod) + delayMsAfter(earlierFailures(failedPod).all + 1);
+  return failedPod === undefined ? 0 : finishTimeMsOf(failedPod) + delayMsAfter(readFailureCounts(failedPod).all + 1);
 }
 
 /**
@@ -71,7 +71,7 @@ export function indexBackoffEndMs(failedPod: Pod | undefined): number {
 export function failureAnnotations(job: Job, failedPod: Pod | undefined): Record<string, string> {
   if (job.spec?.backoffLimitPerIndex === undefined) return {};
   if (failedPod === undefined) return { [indexFailureKey]: '0' };
-  let { counted, ignored } = earlierFailures(failedPod);
+  let { counted, ignored } = readFailureCounts(failedPod);
   if (judgeFailure(job, failedPod).action === 'Ignore') ignored += 1;
   else counted += 1;
   return {

@@ -18,12 +18,12 @@ const success = (reason: string, message: string): JobOutcome => ({
   message,
 });
 
-export function finishedType({ status }: Job): 'Complete' | 'Failed' | undefined {
+export function finalConditionOf({ status }: Job): 'Complete' | 'Failed' | undefined {
   return (['Complete', 'Failed'] as const).find((type) => isTrue(status?.conditions, type));
 }
 
 /** Returns the time until activeDeadlineSeconds expires, or undefined if no deadline applies. */
-export function deadlineInMs({ spec }: Job, { startTime }: JobStatus, nowMs: number): number | undefined {
+export function msUntilDeadline({ spec }: Job, { startTime }: JobStatus, nowMs: number): number | undefined {
   if (spec?.activeDeadlineSeconds === undefined || spec.suspend === true || startTime === undefined)
     return undefined;
   return Date.parse(startTime) + spec.activeDeadlineSeconds * 1000 - nowMs;
@@ -36,23 +36,23 @@ export function deadlineInMs({ spec }: Job, { startTime }: JobStatus, nowMs: num
 export function outcomeOf(
   job: Job,
   pods: readonly Pod[],
-  { status, ended }: PodAccounting,
+  { status, finishedPods }: PodAccounting,
   nowMs: number,
 ): JobOutcome | undefined {
   for (const { type, status: value, reason = '', message = '' } of status.conditions ?? [])
     if (value === 'True' && (type === 'FailureTarget' || type === 'SuccessCriteriaMet'))
       return { type, reason, message };
   const { backoffLimit = 6, completions, maxFailedIndexes, template } = job.spec ?? {};
-  const fatal = ended
+  const failJobMatch = finishedPods
     .filter((pod) => !isSucceeded(pod))
     .map((pod) => judgeFailure(job, pod))
     .find(({ action }) => action === 'FailJob');
-  if (fatal !== undefined) return makeFailure('PodFailurePolicy', fatal.message);
+  if (failJobMatch !== undefined) return makeFailure('PodFailurePolicy', failJobMatch.message);
   const restarts = template?.spec?.restartPolicy === 'OnFailure' ? restartsOf(pods) : 0;
   if (totalOf(status, 'failed') > backoffLimit || restarts >= Math.max(1, backoffLimit))
     return makeFailure('BackoffLimitExceeded', 'Job has reached the specified backoff limit');
   // withSuspension() resets the startTime of a job that is being resumed, so its deadline starts again.
-  if ((deadlineInMs(job, withSuspension(job, status, nowMs), nowMs) ?? 1) <= 0)
+  if ((msUntilDeadline(job, withSuspension(job, status, nowMs), nowMs) ?? 1) <= 0)
     return makeFailure('DeadlineExceeded', 'Job was active longer than specified deadline');
   const completedIndexes = parseIndexes(status.completedIndexes, completions ?? 0);
   const failedIndexes = parseIndexes(status.failedIndexes, completions ?? 0);

@@ -1,5 +1,5 @@
 import type { Container, Job, Pod } from '@kubelab/api';
-import { deletionOrder } from '../../common/deletion-order.js';
+import { sortForDeletion } from '../../common/deletion-order.js';
 import { burstMax, podFromTemplate } from '../../common/pod-control.js';
 import { jobKind } from '../../kinds.js';
 import {
@@ -49,16 +49,16 @@ export function planPods(
   if (!isIndexed(job.spec)) return { podsToCreate: Array.from({ length: missingCount }, () => newPod(job)) };
   const indexes = pendingIndexes(job, accounting, occupyingPods, missingCount);
   const waitMs = (index: number) => indexBackoffEndMs(accounting.retried.get(index)) - nowMs;
-  const due = indexes.filter((index) => waitMs(index) <= 0);
-  if (due.length === 0 && indexes.length > 0) return { requeueAfterMs: Math.min(...indexes.map(waitMs)) };
-  return { podsToCreate: due.map((index) => newPod(job, index, accounting.retried.get(index))) };
+  const dueIndexes = indexes.filter((index) => waitMs(index) <= 0);
+  if (dueIndexes.length === 0 && indexes.length > 0) return { requeueAfterMs: Math.min(...indexes.map(waitMs)) };
+  return { podsToCreate: dueIndexes.map((index) => newPod(job, index, accounting.retried.get(index))) };
 }
 
 /** Returns the pods beyond the wanted number, those with an invalid index, and duplicates of an index. */
 function surplus(job: Job, active: readonly Pod[], desiredCount: number): Pod[] {
   const retainedSlots = new Set<Pod | number | undefined>();
   const excessPods: Pod[] = [];
-  for (const pod of deletionOrder(active).reverse()) {
+  for (const pod of sortForDeletion(active).reverse()) {
     const slot = isIndexed(job.spec) ? indexOf(pod) : pod;
     if (retainedSlots.size < desiredCount && !retainedSlots.has(slot) && hasValidIndex(job, pod)) retainedSlots.add(slot);
     else excessPods.push(pod);

@@ -25,7 +25,7 @@ export function indexOf(pod: Pod): number | undefined {
   return text !== undefined && /^\d+$/.test(text) ? Number(text) : undefined;
 }
 
-export interface FailureVerdict {
+export interface FailurePolicyResult {
   readonly action: 'FailJob' | 'FailIndex' | 'Ignore' | 'Count';
   readonly message: string;
 }
@@ -33,7 +33,7 @@ export interface FailureVerdict {
 /**
  * Returns the result of the podFailurePolicy for a failed pod (KEP-3329). The first matching rule applies.
  */
-export function judgeFailure(job: Job, pod: Pod): FailureVerdict {
+export function judgeFailure(job: Job, pod: Pod): FailurePolicyResult {
   const rules = job.spec?.podFailurePolicy?.rules ?? [];
   for (const [ruleIndex, rule] of rules.entries()) {
     const message = matchRule(rule, pod, ruleIndex);

@@ -10,10 +10,10 @@ const causesMax = 3;
  * Returns the entry ("step") for kubelab's incident timeline when a Job fails because its pods failed.
  * Returns undefined for other outcomes, and if the failure was already recorded.
  */
-export function failureStep(job: Job, pods: readonly Pod[], { type, reason }: JobOutcome): Step | undefined {
+export function buildFailureStep(job: Job, pods: readonly Pod[], { type, reason }: JobOutcome): Step | undefined {
   const isAlreadyReported = job.status?.conditions?.some((condition) => condition.type === 'FailureTarget');
   const createdAtMsOf = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
-  const failedPods = pods.filter(hasFailed).sort((a, b) => createdAtMsOf(b) - createdAtMsOf(a));
+  const failedPods = pods.filter(hasFailedContainer).sort((a, b) => createdAtMsOf(b) - createdAtMsOf(a));
   if (type !== 'FailureTarget' || isAlreadyReported || failedPods.length === 0) return undefined;
   return {
     kind: 'job.failed',
@@ -26,7 +26,7 @@ export function failureStep(job: Job, pods: readonly Pod[], { type, reason }: Jo
   };
 }
 
-function hasFailed({ status = {} }: Pod): boolean {
+function hasFailedContainer({ status = {} }: Pod): boolean {
   const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   return containers.some(({ state, lastState }) => (state?.terminated ?? lastState?.terminated)?.exitCode);
 }

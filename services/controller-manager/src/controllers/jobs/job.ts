@@ -18,7 +18,7 @@ import {
 import { claimObjects } from '../../common/claim.js';
 import type { ConditionLike } from '../../common/conditions.js';
 import { Expectations } from '../../common/expectations.js';
-import { followPods } from '../../common/follow-pods.js';
+import { watchOwnedPods } from '../../common/follow-pods.js';
 import { createPod, deletePods, slowStart } from '../../common/pod-control.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { jobKind } from '../../kinds.js';
@@ -33,15 +33,15 @@ import {
 } from './job-accounting.js';
 import { Backoff } from './job-backoff.js';
 import {
-  deadlineInMs,
-  finishedType,
+  msUntilDeadline,
+  finalConditionOf,
   type JobOutcome,
   outcomeOf,
   withOutcome,
   withSuspension,
 } from './job-conditions.js';
 import { type LivePods, type PodPlan, planPods } from './job-pods.js';
-import { failureStep } from './job-steps.js';
+import { buildFailureStep } from './job-steps.js';
 
 const thisController = 'kubernetes.io/job-controller';
 const isManagedHere = ({ spec }: Job): boolean => (spec?.managedBy ?? thisController) === thisController;
@@ -92,7 +92,7 @@ class JobManager {
    */
   watch(): void {
     const queue = this.#queue;
-    this.#jobs.handle({
+    this.#jobs.addHandlers({
       changed: (job, _old, trace) => queue.add(keyOf(job), trace),
       deleted: (job, trace) => {
         this.#expectations.forget(keyOf(job));
@@ -100,10 +100,10 @@ class JobManager {
         queue.add(`${job.metadata.namespace}/`, trace);
       },
     });
-    this.#pods.handle({
+    this.#pods.addHandlers({
       changed: (pod, _old, trace) => this.#isAbandoned(pod) && queue.add(`${pod.metadata.namespace}/`, trace),
     });
-    followPods<Job>(
+    watchOwnedPods<Job>(
       this.#context,
       { kind: jobKind, selectorOf: ({ spec }) => spec?.selector },
       queue,
@@ -134,7 +134,7 @@ class JobManager {
       );
     const job = this.#jobs.get(key);
     if (job === undefined || !isManagedHere(job) || this.#outdated.has(job)) return undefined;
-    if (finishedType(job) !== undefined) {
+    if (finalConditionOf(job) !== undefined) {
       await releasePods(
         context,
         candidates.filter((pod) => isTracked(pod) && isOwnedBy(pod, job)),
@@ -153,7 +153,7 @@ class JobManager {
     const verdict = outcomeOf(job, pods, accounting, nowMs);
     const failure = await (verdict === undefined
       ? this.#syncRunningJob(snapshot, accounting, callContext)
-      : this.#finish(snapshot, verdict, callContext));
+      : this.#finishJob(snapshot, verdict, callContext));
     if (failure !== undefined) throw failure;
     return undefined;
   }
@@ -168,9 +168,9 @@ class JobManager {
     const key = keyOf(job);
     const backoff = this.#backoffs.get(key) ?? new Backoff();
     this.#backoffs.set(key, backoff);
-    backoff.note(accounting.ended);
+    backoff.note(accounting.finishedPods);
     const mayChange = settled && job.metadata.deletionTimestamp === undefined;
-    const plan = mayChange ? planPods(job, snapshot, accounting, { nowMs, backoffEndMs: backoff.endMs }) : {};
+    const plan = mayChange ? planPods(job, snapshot, accounting, { nowMs, backoffEndMs: backoff.endsAtMs }) : {};
     const removed = new Set(plan.remove);
     // Remove the finalizer first, so that pods deleted by a suspension or scale-down do not count as failed.
     await releasePods(this.#context, [...removed].filter(isTracked), callContext);
@@ -190,7 +190,7 @@ class JobManager {
       delete status.startTime;
     await this.#writeStatus(job, status, callContext);
     await releasePods(this.#context, accounting.release, callContext);
-    for (const delayMs of [plan.requeueAfterMs, deadlineInMs(job, status, nowMs)])
+    for (const delayMs of [plan.requeueAfterMs, msUntilDeadline(job, status, nowMs)])
       if (delayMs !== undefined) this.#queue.addAfter(key, delayMs);
     return failure;
   }
@@ -199,7 +199,7 @@ class JobManager {
    * Finishes a Job. The outcome is written before the remaining pods are deleted, because their termination
    * could otherwise change the outcome.
    */
-  async #finish(
+  async #finishJob(
     snapshot: JobSnapshot,
     verdict: JobOutcome,
     callContext: CallContext,
@@ -213,7 +213,7 @@ class JobManager {
       withOutcome({ ...status, active: 0, ready: 0, terminating }, verdict, isFinal, nowMs),
       callContext,
     );
-    const incidentStep = failureStep(job, pods, verdict);
+    const incidentStep = buildFailureStep(job, pods, verdict);
     if (incidentStep !== undefined) this.#context.tracer?.recordStep(incidentStep);
     const { failure } = await this.#applyPlan(job, settled ? { remove: active } : {}, callContext);
     await releasePods(this.#context, release, callContext);
@@ -236,7 +236,7 @@ class JobManager {
     const uids = toDelete.map(({ metadata }) => metadata.uid ?? '');
     this.#expectations.expect(key, createdCount, uids, context.world.clock.monotonicMs());
     const notDeleted = await deletePods(context, job, toDelete, callContext, (uid) =>
-      this.#expectations.deleted(key, uid),
+      this.#expectations.deletionObserved(key, uid),
     );
     const notCreated = await slowStart(
       podsToCreate,

@@ -7,7 +7,7 @@ import { jobKind } from '../../kinds.js';
 /**
  * Returns when a finished job is deleted according to ttlSecondsAfterFinished, or undefined if it is kept.
  */
-function expiresAtMs(job: Job | undefined): number | undefined {
+function expiryMsOf(job: Job | undefined): number | undefined {
   const ttl = job?.spec?.ttlSecondsAfterFinished;
   const finishedCondition = job?.status?.conditions?.find(
     (condition) =>
@@ -23,15 +23,15 @@ export const ttlAfterFinishedController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const jobs = context.informer<Job>(jobKind);
-    jobs.handle({
+    jobs.addHandlers({
       changed: (job) =>
         job.metadata.deletionTimestamp === undefined &&
-        expiresAtMs(job) !== undefined &&
+        expiryMsOf(job) !== undefined &&
         queue.add(keyOf(job)),
     });
     return async (key, callContext) => {
       const job = jobs.get(key);
-      const cachedExpiryMs = expiresAtMs(job);
+      const cachedExpiryMs = expiryMsOf(job);
       if (job === undefined || cachedExpiryMs === undefined || job.metadata.deletionTimestamp !== undefined)
         return undefined;
       const remainingMs = cachedExpiryMs - context.world.clock.nowMs();
@@ -39,7 +39,7 @@ export const ttlAfterFinishedController: Controller = {
       const { namespace, name, uid } = job.metadata;
       // Read the current object, because the watch may be behind and the user may have extended the TTL.
       const live = await ignoringNotFound(context.client.for<Job>(jobKind).get(namespace, name, callContext));
-      const liveAtMs = expiresAtMs(live);
+      const liveAtMs = expiryMsOf(live);
       if (live?.metadata.uid !== uid || liveAtMs === undefined) return undefined;
       if (liveAtMs > context.world.clock.nowMs())
         return { requeueAfterMs: liveAtMs - context.world.clock.nowMs() };

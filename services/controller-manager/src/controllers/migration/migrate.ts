@@ -10,7 +10,7 @@ import {
   viewKinds,
 } from '@kubelab/api';
 import { type CallContext, isConflict, isNotFound, keyOf } from '@kubelab/client';
-import { discoverAggregated } from '../../aggregated-kinds.js';
+import { discoverAggregatedKinds } from '../../aggregated-kinds.js';
 import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import type { ControllerContext } from '../../controller.js';
@@ -43,7 +43,7 @@ export async function migrate(
   const definition = await ignoringNotFound(
     client.for<CustomResourceDefinition>(crdKind).get(undefined, name, callContext),
   );
-  const knownKinds = [...kindsOf(world), ...viewKinds, ...(await discoverAggregated(context, callContext)).kinds];
+  const knownKinds = [...kindsOf(world), ...viewKinds, ...(await discoverAggregatedKinds(context, callContext)).kinds];
   const kind = definition
     ? kindOfCrd(definition)
     : knownKinds.find((candidate) => qualifiedResource(candidate) === name);
@@ -118,8 +118,8 @@ async function updateCrdStatus(
   { type, message }: Stage,
   callContext: CallContext,
 ): Promise<void> {
-  const definitions = client.for<CustomResourceDefinition>(crdKind);
-  const definition = await definitions.get(undefined, initialMetadata.name, callContext);
+  const crdClient = client.for<CustomResourceDefinition>(crdKind);
+  const definition = await crdClient.get(undefined, initialMetadata.name, callContext);
   const { uid, generation } = definition.metadata;
   const isSame = uid === initialMetadata.uid && generation === initialMetadata.generation;
   const condition = {
@@ -135,5 +135,5 @@ async function updateCrdStatus(
     status.storedVersions = definition.spec?.versions
       .filter(({ storage }) => storage)
       .map(({ name }) => name);
-  await definitions.updateStatus({ ...definition, status }, callContext);
+  await crdClient.updateStatus({ ...definition, status }, callContext);
 }

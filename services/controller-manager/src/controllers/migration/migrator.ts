@@ -14,7 +14,7 @@ export const storageVersionMigrator: Controller = {
   workers: 1,
   start: (context, queue) => {
     const migrations = context.informer<StorageVersionMigration>(migrationKind);
-    migrations.handle({
+    migrations.addHandlers({
       changed: ({ metadata }, old, trace) => old === undefined && queue.add(metadata.name, trace),
     });
     return async (name, callContext) => {

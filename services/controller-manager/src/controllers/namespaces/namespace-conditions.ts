@@ -6,7 +6,7 @@ type Conditions = NonNullable<NamespaceStatus['conditions']>;
 /** The remaining content of a namespace: the number of objects by kind, and by finalizer. */
 export interface NamespaceContent {
   readonly kinds: Map<string, number>;
-  readonly finalizers: Map<string, number>;
+  readonly countsByFinalizer: Map<string, number>;
   /** Errors of kinds that could not be listed or deleted. */
   readonly failures: Error[];
   /** The `GROUP/VERSION` of each API whose kinds are unknown. */
@@ -21,7 +21,7 @@ export function whilePodsRemain(namespace: string, areOverdue: boolean): Namespa
   const failure = new Error(
     `unexpected items still remain in namespace: ${namespace} for gvr: /v1, Resource=pods`,
   );
-  return { kinds: new Map(), finalizers: new Map(), failures: areOverdue ? [failure] : [] };
+  return { kinds: new Map(), countsByFinalizer: new Map(), failures: areOverdue ? [failure] : [] };
 }
 
 /** The reason and message of each condition when there is no problem, as in Kubernetes. */
@@ -47,7 +47,7 @@ const okConditions: readonly (readonly [type: string, reason: string, message: s
  */
 export function namespaceConditions(
   currentConditions: Conditions | undefined,
-  { kinds, finalizers, failures, undiscovered = [] }: NamespaceContent,
+  { kinds, countsByFinalizer, failures, undiscovered = [] }: NamespaceContent,
   nowMs: number,
 ): Conditions {
   const problems = new Map<string, readonly [reason: string, message: string]>();
@@ -69,8 +69,8 @@ export function namespaceConditions(
     const message = `Some resources are remaining: ${formatCounts(kinds, 'has')}`;
     problems.set('NamespaceContentRemaining', ['SomeResourcesRemain', message]);
   }
-  if (finalizers.size > 0) {
-    const message = `Some content in the namespace has finalizers remaining: ${formatCounts(finalizers, 'in')}`;
+  if (countsByFinalizer.size > 0) {
+    const message = `Some content in the namespace has finalizers remaining: ${formatCounts(countsByFinalizer, 'in')}`;
     problems.set('NamespaceFinalizersRemaining', ['SomeFinalizersRemain', message]);
   }
   let conditions = currentConditions ?? [];

@@ -21,16 +21,16 @@ async function ignoreExpectedErrors(createRequest: Promise<unknown>): Promise<un
   try {
     await createRequest;
   } catch (error) {
-    const expected =
+    const isExpected =
       error instanceof ApiError &&
       (error.reason === 'AlreadyExists' || error.reason === 'Forbidden' || error.reason === 'NotFound');
-    if (!expected) throw error; // The object already exists, or its namespace is being deleted.
+    if (!isExpected) throw error; // The object already exists, or its namespace is being deleted.
   }
   return undefined;
 }
 
 function onActiveNamespace(context: ControllerContext, enqueue: (name: string) => void): void {
-  context.informer<Namespace>(namespaceKind).handle({
+  context.informer<Namespace>(namespaceKind).addHandlers({
     changed: (namespace) =>
       namespace.metadata.deletionTimestamp === undefined && enqueue(namespace.metadata.name),
   });
@@ -43,7 +43,7 @@ export const serviceAccountController: Controller = {
   start: (context, queue) => {
     const accounts = context.informer<ServiceAccount>(serviceAccountKind);
     onActiveNamespace(context, (name) => queue.add(name));
-    accounts.handle({
+    accounts.addHandlers({
       deleted: (account) =>
         account.metadata.name === 'default' && queue.add(account.metadata.namespace ?? ''),
     });
@@ -74,7 +74,7 @@ export const rootCaPublisher: Controller = {
     onActiveNamespace(context, (name) => queue.add(name));
     const enqueueIfRootCa = (map: ConfigMap) =>
       map.metadata.name === rootCaName && queue.add(map.metadata.namespace ?? '');
-    maps.handle({ changed: enqueueIfRootCa, deleted: enqueueIfRootCa });
+    maps.addHandlers({ changed: enqueueIfRootCa, deleted: enqueueIfRootCa });
     return async (namespace, callContext) => {
       if (context.informer<Namespace>(namespaceKind).get(namespace) === undefined) return undefined;
       const data = { 'ca.crt': context.options.caPem };

@@ -12,7 +12,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, isNotFound, type KindClient } from '@kubelab/client';
 import { timingsOf } from '@kubelab/world';
-import { discoverAggregated } from '../../aggregated-kinds.js';
+import { discoverAggregatedKinds } from '../../aggregated-kinds.js';
 import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { listCustomKinds } from '../../custom-kinds.js';
@@ -37,7 +37,7 @@ export const namespaceController: Controller = {
     // Registers the informers from which custom and aggregated kinds are read later.
     context.informer(crdKind);
     context.informer(apiServiceKind);
-    context.informer<Namespace>(namespaceKind).handle({
+    context.informer<Namespace>(namespaceKind).addHandlers({
       // React only to the beginning of the deletion, because the controller's own status writes must not
       // trigger an immediate reconciliation.
       changed: (namespace, old, trace) => {
@@ -60,15 +60,15 @@ async function reconcile(
   const namespace = context.informer<Namespace>(namespaceKind).get(name);
   if (namespace?.metadata.deletionTimestamp === undefined) return undefined;
   if (!namespace.spec?.finalizers?.length) return undefined;
-  const discovery = await discoverAggregated(context, callContext);
+  const discovery = await discoverAggregatedKinds(context, callContext);
   const nonPodKinds = [...kindsOf(context.world), ...listCustomKinds(context), ...discovery.kinds].filter(
     (kind) => kind.namespaced && kind !== podKind && kind.verbs.includes('delete'),
   );
-  const remainingContent: NamespaceContent = { kinds: new Map(), finalizers: new Map(), failures: [] };
+  const remainingContent: NamespaceContent = { kinds: new Map(), countsByFinalizer: new Map(), failures: [] };
   // A create that was admitted before the deletion may arrive late, so repeat until a pass finds nothing to
   // delete.
-  let deleted = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
-  while (deleted > 0 && isEmpty(remainingContent)) deleted = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
+  let deletedCount = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
+  while (deletedCount > 0 && isEmpty(remainingContent)) deletedCount = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
   // The keys are `RESOURCE.GROUP`, and the group of pods is empty.
   const reported = remainingContent.kinds.has('pods.')
@@ -103,7 +103,7 @@ function hasOverduePods(
   remainingContent: NamespaceContent,
   waitedMs: number,
 ): boolean {
-  if (remainingContent.finalizers.size > 0) return false;
+  if (remainingContent.countsByFinalizer.size > 0) return false;
   const pods = context.informer<Pod>(podKind).inNamespace(namespace);
   return (
     pods.length > 0 &&
@@ -120,14 +120,14 @@ async function deleteContent(
   callContext: CallContext,
 ): Promise<number> {
   // Delete pods first, so that policies and quotas stay in force while they run (KEP-5080).
-  let deleted = await deleteKind(context, namespace, podKind, remainingContent, callContext);
-  if (remainingContent.kinds.size > 0) return deleted;
-  for (const kind of nonPodKinds) deleted += await deleteKind(context, namespace, kind, remainingContent, callContext);
-  return deleted;
+  let deletedCount = await deleteObjectsOfKind(context, namespace, podKind, remainingContent, callContext);
+  if (remainingContent.kinds.size > 0) return deletedCount;
+  for (const kind of nonPodKinds) deletedCount += await deleteObjectsOfKind(context, namespace, kind, remainingContent, callContext);
+  return deletedCount;
 }
 
 /** Deletes the objects of one kind. Errors are recorded, so that the other kinds are still deleted. */
-async function deleteKind(
+async function deleteObjectsOfKind(
   context: ControllerContext,
   namespace: string,
   kind: KindInfo,
@@ -147,7 +147,7 @@ async function deleteKind(
     const remaining = live.length === 0 ? items : (await client.list({ namespace }, callContext)).items;
     for (const { metadata } of remaining) {
       increment(remainingContent.kinds, `${kind.resource}.${kind.group}`);
-      for (const held of metadata.finalizers ?? []) increment(remainingContent.finalizers, held);
+      for (const finalizerName of metadata.finalizers ?? []) increment(remainingContent.countsByFinalizer, finalizerName);
     }
     return live.length;
   } catch (error) {

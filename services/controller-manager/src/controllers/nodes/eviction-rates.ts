@@ -48,7 +48,7 @@ export function zoneStates(nodes: readonly Node[]): Map<string, ZoneState> {
  * or stop in a small zone. If all nodes of all zones are unhealthy, the control plane is probably
  * disconnected, and nothing is evicted.
  */
-export class EvictionRates {
+export class EvictionRateLimiter {
   readonly #world: World;
   /** The earliest time of the next node eviction, by zone. Past times are removed. */
   readonly #nextAtMs = new Map<string, number>();

@@ -69,12 +69,12 @@ export class NodeHeartbeats {
       readonly limits: NodeLimits;
       readonly lookEveryMs: number;
       /** Called immediately for each node whose kubelet exits. */
-      readonly ended?: (node: string) => void;
+      readonly onKubeletExit?: (node: string) => void;
     },
   ) {
     this.#context = context;
     this.#limits = options.limits;
-    this.#onExit = options.ended;
+    this.#onExit = options.onKubeletExit;
     this.#observedTime = new ObservedTime(context.world.clock, options.lookEveryMs);
   }
 
@@ -97,11 +97,11 @@ export class NodeHeartbeats {
    */
   async #backdateIfLate(name: string, heartbeat: Heartbeat): Promise<void> {
     const watch = this.#kubelets.get(this.#addressesByNode.get(name) ?? '')?.watch;
-    if (watch?.endedAtMs === undefined || !watch.hasResponded) return;
-    const { endedAtMs } = watch;
-    if (heartbeat.atMs - endedAtMs > this.#limits.restartMs) return;
+    if (watch?.exitedAtMs === undefined || !watch.hasResponded) return;
+    const { exitedAtMs } = watch;
+    if (heartbeat.atMs - exitedAtMs > this.#limits.restartMs) return;
     if ((await watch.confirmExited()) && this.#heartbeats.get(name) === heartbeat)
-      this.#heartbeats.set(name, { ...heartbeat, atMs: endedAtMs });
+      this.#heartbeats.set(name, { ...heartbeat, atMs: exitedAtMs });
   }
 
   /**
@@ -127,7 +127,7 @@ export class NodeHeartbeats {
    * exited only if its lease is not renewed either.
    */
   #hasExited(heartbeat: Heartbeat, watch: ProcessWatch | undefined): boolean {
-    const endedAtMs = watch?.endedAtMs;
+    const endedAtMs = watch?.exitedAtMs;
     if (endedAtMs === undefined || heartbeat.atMs > endedAtMs) return false;
     const { restartMs } = this.#limits;
     const limitMs = watch?.hasResponded === true ? restartMs : Math.max(twoRenewalsMs, restartMs);
@@ -161,11 +161,11 @@ export class NodeHeartbeats {
     const watchedKubelet = this.#kubelets.get(kubeletAddress);
     const canWatch = host !== '' && port > 0 && port <= 65_535 && this.#kubelets.size < watchesMax;
     if (watchedKubelet === undefined && !canWatch) return undefined;
-    const ended = () => {
+    const onExit = () => {
       const kubelet = this.#kubelets.get(kubeletAddress);
       for (const lost of kubelet?.watch.hasResponded === true ? kubelet.nodes : []) this.#onExit?.(lost);
     };
-    const watch = watchedKubelet?.watch ?? this.#context.watchProcess?.({ address: { host, port }, to: name, ended });
+    const watch = watchedKubelet?.watch ?? this.#context.watchProcess?.({ address: { host, port }, to: name, onExit });
     if (watch === undefined) return undefined;
     const kubelet = watchedKubelet ?? { watch, nodes: new Set() };
     kubelet.nodes.add(name);

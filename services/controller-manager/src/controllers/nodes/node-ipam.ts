@@ -62,8 +62,8 @@ export const nodeIpamController: Controller = {
       if (maps.get(configKey) === undefined) return;
       for (const node of nodes.list().filter(lacksCidr)) queue.add(node.metadata.name);
     };
-    maps.handle({ changed: (map) => keyOf(map) === configKey && retryAll() });
-    nodes.handle({
+    maps.addHandlers({ changed: (map) => keyOf(map) === configKey && retryAll() });
+    nodes.addHandlers({
       changed: (node, _old, trace) => lacksCidr(node) && queue.add(node.metadata.name, trace),
       deleted: ({ metadata }) => {
         assignedCidrs.delete(metadata.name);

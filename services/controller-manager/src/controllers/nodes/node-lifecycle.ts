@@ -13,10 +13,10 @@ import {
 import { type CallContext, isNotFound } from '@kubelab/client';
 import { timingsOf } from '@kubelab/world';
 import type { Controller, ControllerContext } from '../../controller.js';
-import { EvictionRates } from './eviction-rates.js';
+import { EvictionRateLimiter } from './eviction-rates.js';
 import { NodeHeartbeats, nodeLimits } from './node-heartbeats.js';
 import { NodeIncidentRecorder } from './node-steps.js';
-import { evictsForReadiness, taintsFor, unreachable } from './node-taints.js';
+import { isReadinessNoExecute, taintsFor, unreachable } from './node-taints.js';
 
 const conditionTypes = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
@@ -32,12 +32,12 @@ export const nodeLifecycleController: Controller = {
     const checkEveryMs = timingsOf(context.world).nodeCheckMs;
     const limits = nodeLimits(context.options);
     const incidents = new NodeIncidentRecorder(context.tracer, limits);
-    const ended = (node: string) => incidents.ended(node);
-    const heartbeats = new NodeHeartbeats(context, { limits, lookEveryMs: checkEveryMs, ended });
+    const onKubeletExit = (node: string) => incidents.recordKubeletExit(node);
+    const heartbeats = new NodeHeartbeats(context, { limits, lookEveryMs: checkEveryMs, onKubeletExit });
     context.stopping.addEventListener('abort', () => heartbeats.stop(), { once: true });
-    const rates = new EvictionRates(context.world);
+    const rates = new EvictionRateLimiter(context.world);
     const podsByNode = context.informer<Pod>(podKind).index((pod) => [pod.spec?.nodeName ?? '']);
-    context.informer<Node>(nodeKind).handle({
+    context.informer<Node>(nodeKind).addHandlers({
       changed: (node, oldNode, trace) => {
         if (oldNode === undefined)
           recordNodeEvent(
@@ -46,7 +46,7 @@ export const nodeLifecycleController: Controller = {
             'RegisteredNode',
             `event: Registered Node ${node.metadata.name} in Controller`,
           );
-        if (heartbeatOf(node) !== heartbeatOf(oldNode)) heartbeats.noteHeartbeat(node.metadata.name);
+        if (heartbeatTimeOf(node) !== heartbeatTimeOf(oldNode)) heartbeats.noteHeartbeat(node.metadata.name);
         queue.add(node.metadata.name, trace);
       },
       deleted: (node) => {
@@ -60,7 +60,7 @@ export const nodeLifecycleController: Controller = {
         queue.add(node.metadata.name);
       },
     });
-    context.informer<Lease>(leaseKind).handle({
+    context.informer<Lease>(leaseKind).addHandlers({
       changed: (lease) => {
         heartbeats.noteLeaseEvent();
         if (lease.metadata.namespace === 'kube-node-lease') heartbeats.noteHeartbeat(lease.metadata.name);
@@ -89,7 +89,7 @@ interface NodeContext extends ControllerContext {
 }
 
 /** Returns when the kubelet last wrote the node's status. */
-function heartbeatOf(node: Node | undefined): string | undefined {
+function heartbeatTimeOf(node: Node | undefined): string | undefined {
   return node?.status?.conditions?.find(({ type }) => type === 'Ready')?.lastHeartbeatTime;
 }
 
@@ -182,7 +182,7 @@ function outdatedLabels({ metadata: { labels = {} } }: Node): [string, string][]
 async function syncNode(
   context: NodeContext,
   node: Node,
-  rates: EvictionRates,
+  rates: EvictionRateLimiter,
   callContext: CallContext,
 ): Promise<void> {
   const oldTaints = node.spec?.taints ?? [];
@@ -190,7 +190,7 @@ async function syncNode(
   const nodes = isNotReady ? context.informer<Node>(nodeKind).list() : [];
   // If no node is ready, the fault is probably in the control plane, so pending evictions are canceled too.
   const hasReadyNode = nodes.some((other) => statusOf(other, 'Ready') === 'True');
-  const mayEvict = hasReadyNode && (oldTaints.some(evictsForReadiness) || rates.take(node, nodes));
+  const mayEvict = hasReadyNode && (oldTaints.some(isReadinessNoExecute) || rates.take(node, nodes));
   if (isNotReady && !mayEvict) context.incidents.spared(node.metadata.name, { hasReadyNode });
   const taints = taintsFor(node, mayEvict, timestamp(context.world.clock.nowMs()));
   const labels = outdatedLabels(node);
@@ -199,8 +199,8 @@ async function syncNode(
   const patch = { metadata: { resourceVersion, labels: Object.fromEntries(labels) }, spec: { taints } };
   const timeMs = context.incidents.nowMs();
   await context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, callContext);
-  const evicts = (taint: Taint) => taint.key === unreachable && taint.effect === 'NoExecute';
-  if (taints.some(evicts) && !oldTaints.some(evicts))
+  const isUnreachableNoExecute = (taint: Taint) => taint.key === unreachable && taint.effect === 'NoExecute';
+  if (taints.some(isUnreachableNoExecute) && !oldTaints.some(isUnreachableNoExecute))
     context.incidents.tainted(name, context.informer<Pod>(podKind).list(), timeMs, callContext);
   if (!isNotReady && oldTaints.some(({ key }) => key === unreachable)) context.incidents.recordReady(name, timeMs);
 }

@@ -1,11 +1,11 @@
 import { type Pod, type Taint, tolerates } from '@kubelab/api';
 import { type CallContext, keyOf, podSubject } from '@kubelab/client';
-import { failureOf, type StepWait, formatSeconds, type Tracer } from '@kubelab/telemetry';
+import { failureCauseOf, type StepWait, formatSeconds, type Tracer } from '@kubelab/telemetry';
 import type { NodeLimits } from './node-heartbeats.js';
-import { evictAtMs } from './taint-eviction.js';
+import { computeEvictionTime } from './taint-eviction.js';
 
 /** The default grace period of Kubernetes 1.32 and later. */
-const gracePeriod = '50 s (--node-monitor-grace-period)';
+const upstreamGracePeriod = '50 s (--node-monitor-grace-period)';
 const unreachable: Taint = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' };
 
 /**
@@ -28,12 +28,12 @@ export class NodeIncidentRecorder {
   }
 
   /** Records that the node's kubelet has exited. */
-  ended(node: string): void {
+  recordKubeletExit(node: string): void {
     this.#tracer?.recordStep({
       kind: 'node.missed',
       subject: `node/${node}`,
       text: `finds that the kubelet of ${node} is down: the connection closed, and the next one is refused`,
-      causes: [failureOf(node)],
+      causes: [failureCauseOf(node)],
     });
   }
 
@@ -49,7 +49,7 @@ export class NodeIncidentRecorder {
     span?.set('k8s.object', node);
     span?.end();
     this.#losses.set(node, { trace });
-    const inferredCause = { ...failureOf(node), inferred: true, otherwise: true } as const;
+    const inferredCause = { ...failureCauseOf(node), inferred: true, otherwise: true } as const;
     tracer.recordStep({
       kind: 'node.lost',
       subject,
@@ -107,19 +107,19 @@ export class NodeIncidentRecorder {
   tainted(node: string, pods: readonly Pod[], timeMs: number | undefined, { trace }: CallContext): void {
     const toleratedMs = pods
       .filter(({ metadata, spec }) => spec?.nodeName === node && metadata.deletionTimestamp === undefined)
-      .flatMap((pod) => evictAtMs(pod, [unreachable], () => 0) ?? []);
+      .flatMap((pod) => computeEvictionTime(pod, [unreachable], () => 0) ?? []);
     const subject = `node/${node}` as const;
     const loss = this.#losses.get(node);
     if (loss !== undefined) loss.isTainted = true;
-    const hasWaited = loss?.isSpared === true;
+    const wasDelayed = loss?.isSpared === true;
     const value = 'one node in 10 s, and none while all nodes are lost';
     const wait = { setting: 'the rate of evictions', value, kubernetes: 'the same (--node-eviction-rate)' };
     this.#tracer?.recordStep({
       kind: 'node.tainted',
       subject,
       text: `taints ${node} with ${unreachable.key}:NoExecute`,
-      causes: [{ kind: hasWaited ? 'node.spared' : 'node.notReady', subject }],
-      wait: hasWaited ? wait : undefined,
+      causes: [{ kind: wasDelayed ? 'node.spared' : 'node.notReady', subject }],
+      wait: wasDelayed ? wait : undefined,
       untilMs:
         timeMs === undefined || toleratedMs.length === 0 ? undefined : timeMs + Math.min(...toleratedMs),
       timeMs,
@@ -166,7 +166,7 @@ export class NodeIncidentRecorder {
       return {
         setting: '--node-monitor-grace-period-ms',
         value: formatSeconds(silenceMs),
-        kubernetes: gracePeriod,
+        kubernetes: upstreamGracePeriod,
         since: 'the last heartbeat',
       };
     const kubernetes = '50 s without heartbeats (--node-monitor-grace-period)';

@@ -15,7 +15,7 @@ const conditionTaints: ReadonlyMap<string, string> = new Map([
 ]);
 const managedKeys = new Set([...conditionTaints.values(), unschedulable]);
 
-export function evictsForReadiness({ key, effect }: Taint): boolean {
+export function isReadinessNoExecute({ key, effect }: Taint): boolean {
   return effect === 'NoExecute' && (key === notReady || key === unreachable);
 }
 
@@ -31,10 +31,10 @@ export function taintsFor({ spec, status }: Node, mayEvict: boolean, timeAdded: 
   const withEffect = (effect: string) => [...new Set(taintKeys)].map((key) => ({ key, effect, timeAdded }));
   const desiredTaints = [
     ...withEffect('NoSchedule'),
-    ...(mayEvict ? withEffect('NoExecute').filter(evictsForReadiness) : []),
+    ...(mayEvict ? withEffect('NoExecute').filter(isReadinessNoExecute) : []),
   ];
   const isManaged = (taint: Taint) =>
-    evictsForReadiness(taint) || (taint.effect === 'NoSchedule' && managedKeys.has(taint.key));
+    isReadinessNoExecute(taint) || (taint.effect === 'NoSchedule' && managedKeys.has(taint.key));
   const remaining = (spec?.taints ?? []).filter((taint) => !isManaged(taint) || includes(desiredTaints, taint));
   return [...remaining, ...desiredTaints.filter((taint) => !includes(remaining, taint))];
 }

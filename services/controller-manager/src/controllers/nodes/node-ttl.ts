@@ -22,7 +22,7 @@ export const nodeTtlController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const nodes = context.informer<Node>(nodeKind);
-    nodes.handle({ changed: (node, _old, trace) => newTtlOf(node) && queue.add(node.metadata.name, trace) });
+    nodes.addHandlers({ changed: (node, _old, trace) => newTtlOf(node) && queue.add(node.metadata.name, trace) });
     return async (name, callContext) => {
       const node = nodes.get(name);
       const seconds = node && newTtlOf(node);
@@ -34,11 +34,11 @@ export const nodeTtlController: Controller = {
 
     /** Returns undefined if the node's annotation needs no update. */
     function newTtlOf({ metadata }: Node): string | undefined {
-      const fitting = ranges.filter(
+      const matchingRanges = ranges.filter(
         ({ nodesMin, nodesMax }) => nodesMin <= nodes.size && nodes.size <= nodesMax,
       );
-      const isRight = fitting.some(({ seconds }) => seconds === metadata.annotations?.[ttlAnnotation]);
-      return isRight ? undefined : fitting[0]?.seconds;
+      const isRight = matchingRanges.some(({ seconds }) => seconds === metadata.annotations?.[ttlAnnotation]);
+      return isRight ? undefined : matchingRanges[0]?.seconds;
     }
   },
 };

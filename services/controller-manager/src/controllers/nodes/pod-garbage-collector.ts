@@ -29,7 +29,7 @@ export const podGarbageCollector: Controller = {
     const nodeOf = (pod: Pod) => nodes.get(pod.spec?.nodeName ?? '');
     const isAbandoned = (pod: Pod) =>
       pod.metadata.deletionTimestamp !== undefined && isOutOfService(nodeOf(pod));
-    nodes.handle({
+    nodes.addHandlers({
       changed: (node) => {
         if (isOutOfService(node)) for (const pod of podsByNode.get(node.metadata.name)) queue.add(keyOf(pod));
       },
@@ -37,7 +37,7 @@ export const podGarbageCollector: Controller = {
         for (const pod of podsByNode.get(node.metadata.name)) queue.addAfter(keyOf(pod), orphanGraceMs);
       },
     });
-    pods.handle({
+    pods.addHandlers({
       changed: (pod) => {
         if ((pod.spec?.nodeName ?? '') === '') return;
         // The informer may just be behind, so check again after a delay.

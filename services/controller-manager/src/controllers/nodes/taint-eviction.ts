@@ -10,7 +10,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, keyOf, podSubject } from '@kubelab/client';
 import { type Step, formatSeconds } from '@kubelab/telemetry';
-import { disrupt } from '../../common/disrupt.js';
+import { deleteDisruptedPod } from '../../common/disrupt.js';
 import { lostPodsOf } from '../../common/lost-pods.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerOf } from '../../owners.js';
@@ -20,7 +20,7 @@ import { controllerOf } from '../../owners.js';
  * taint, a later time if it tolerates one for a limited time, otherwise undefined (never).
  * Milliseconds since the epoch. Pure.
  */
-export function evictAtMs(
+export function computeEvictionTime(
   pod: Pod,
   taints: readonly Taint[],
   seenMs: (taint: Taint) => number,
@@ -51,24 +51,24 @@ export const taintEvictionController: Controller = {
     /**
      * When each taint was first observed, by node name and taint key. Used for taints without `timeAdded`.
      */
-    const firstSeen = new Map<string, Map<string, number>>();
+    const firstSeenTimes = new Map<string, Map<string, number>>();
     /** The keys of pods whose eviction is planned. */
     const planned = new Set<string>();
     const cancelEviction = (pod: Pod) =>
       planned.delete(keyOf(pod)) && recordEvent(context, pod, 'Cancelling deletion of');
-    nodes.handle({
+    nodes.addHandlers({
       changed: (node, old, trace) => {
-        const previousTimes = firstSeen.get(node.metadata.name);
+        const previousTimes = firstSeenTimes.get(node.metadata.name);
         const nowMs = context.world.clock.nowMs();
         const taintTimes = noExecute(node).map(({ key }) => [key, previousTimes?.get(key) ?? nowMs] as const);
-        if (taintTimes.length === 0) firstSeen.delete(node.metadata.name);
-        else firstSeen.set(node.metadata.name, new Map(taintTimes));
+        if (taintTimes.length === 0) firstSeenTimes.delete(node.metadata.name);
+        else firstSeenTimes.set(node.metadata.name, new Map(taintTimes));
         if (deepEqual(noExecute(node), noExecute(old))) return;
         for (const pod of podsByNode.get(node.metadata.name)) queue.add(keyOf(pod), trace);
       },
-      deleted: (node) => firstSeen.delete(node.metadata.name),
+      deleted: (node) => firstSeenTimes.delete(node.metadata.name),
     });
-    pods.handle({
+    pods.addHandlers({
       changed: (pod, old, trace) => {
         const isMoved = old?.spec?.nodeName !== pod.spec?.nodeName;
         const isNew =
@@ -82,13 +82,13 @@ export const taintEvictionController: Controller = {
       const taints = noExecute(nodes.get(pod?.spec?.nodeName ?? ''));
       if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined;
       const nowMs = context.world.clock.nowMs();
-      const nodeTaintTimes = firstSeen.get(pod.spec?.nodeName ?? '');
+      const nodeTaintTimes = firstSeenTimes.get(pod.spec?.nodeName ?? '');
       const seenMs = ({ key: taintKey, timeAdded }: Taint) =>
         Math.max(
           scheduledAtMsOf(pod),
           timeAdded === undefined ? (nodeTaintTimes?.get(taintKey) ?? nowMs) : Date.parse(timeAdded),
         );
-      const evictionAtMs = evictAtMs(pod, taints, seenMs);
+      const evictionAtMs = computeEvictionTime(pod, taints, seenMs);
       if (evictionAtMs === undefined) cancelEviction(pod);
       else if (evictionAtMs > nowMs) {
         planned.add(key);
@@ -131,8 +131,8 @@ async function evict(
   const timeMs = context.tracer?.nowMs();
   recordEvent(context, pod, 'Marking for deletion', callContext.trace);
   const disruptionCause = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' };
-  if (!(await disrupt(context, pod, disruptionCause, callContext))) return;
-  context.tracer?.recordStep({ ...evictionStep(pod, taints), timeMs, trace: callContext.trace });
+  if (!(await deleteDisruptedPod(context, pod, disruptionCause, callContext))) return;
+  context.tracer?.recordStep({ ...buildEvictionStep(pod, taints), timeMs, trace: callContext.trace });
 }
 
 /** A suffix for the eviction's entry in the incident timeline, by the kind of the pod's controller. */
@@ -141,9 +141,9 @@ const consequences: Readonly<Record<string, string>> = {
   StatefulSet: '. Its StatefulSet only replaces it once the node has confirmed its end',
 };
 
-function evictionStep(pod: Pod, taints: readonly Taint[]): Step {
+function buildEvictionStep(pod: Pod, taints: readonly Taint[]): Step {
   // Pretend that all taints were added at time 0. The eviction time then equals the toleration's length.
-  const toleratedMs = evictAtMs(pod, taints, () => 0) ?? 0;
+  const toleratedMs = computeEvictionTime(pod, taints, () => 0) ?? 0;
   const node = pod.spec?.nodeName;
   const owner = controllerOf(pod)?.kind;
   const isLost = taints.some(({ key }) => key === 'node.kubernetes.io/unreachable');

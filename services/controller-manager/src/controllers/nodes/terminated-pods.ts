@@ -7,7 +7,7 @@ import type { ControllerContext } from '../../controller.js';
 export const terminatedPodsMaxDefault = 12_500;
 const sweepEveryMs = 20_000;
 /** Limit of concurrent deletions. */
-const deletionsAtOnce = 16;
+const concurrentDeletionsMax = 16;
 
 /**
  * Returns the terminated pods beyond the limit, evicted ones first, then the oldest. A limit of 0 disables
@@ -15,12 +15,12 @@ const deletionsAtOnce = 16;
  */
 export function surplusPods(pods: readonly Pod[], threshold: number): Pod[] {
   if (threshold <= 0) return [];
-  const finished = pods.filter(({ status }) => status?.phase === 'Succeeded' || status?.phase === 'Failed');
+  const terminatedPods = pods.filter(({ status }) => status?.phase === 'Succeeded' || status?.phase === 'Failed');
   const isEvicted = ({ status }: Pod) => status?.phase === 'Failed' && status.reason === 'Evicted';
   const sortKeyOf = ({ metadata }: Pod) => `${metadata.creationTimestamp ?? ''}/${metadata.name}`;
-  return finished
+  return terminatedPods
     .sort((a, b) => Number(isEvicted(b)) - Number(isEvicted(a)) || (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1))
-    .slice(0, Math.max(0, finished.length - threshold));
+    .slice(0, Math.max(0, terminatedPods.length - threshold));
 }
 
 /**
@@ -41,6 +41,6 @@ export async function sweepTerminated(
       );
     }
   };
-  await Promise.all(Array.from({ length: deletionsAtOnce }, removeAll));
+  await Promise.all(Array.from({ length: concurrentDeletionsMax }, removeAll));
   return { requeueAfterMs: sweepEveryMs };
 }

@@ -6,16 +6,16 @@ export interface TimedReplicas {
   readonly replicas: number;
 }
 
-export interface History {
+export interface ScalingHistory {
   /** The sizes that the metrics recommended. */
   recommendations: TimedReplicas[];
   /** The number of replicas that each recent scale-up added. */
   ups: TimedReplicas[];
   /** The number of replicas that each recent scale-down removed. */
-  downs: TimedReplicas[];
+  scaleDowns: TimedReplicas[];
 }
 
-export const newHistory = (): History => ({ recommendations: [], ups: [], downs: [] });
+export const newHistory = (): ScalingHistory => ({ recommendations: [], ups: [], scaleDowns: [] });
 
 const downStabilizationDefaultSeconds = 300;
 const periodMaxMs = 1_800_000;
@@ -24,9 +24,9 @@ const upDefault: readonly HPAScalingPolicy[] = [
   { type: 'Pods', value: 4, periodSeconds: 15 },
   { type: 'Percent', value: 100, periodSeconds: 15 },
 ];
-const downDefault: readonly HPAScalingPolicy[] = [{ type: 'Percent', value: 100, periodSeconds: 15 }];
+const defaultScaleDownPolicies: readonly HPAScalingPolicy[] = [{ type: 'Percent', value: 100, periodSeconds: 15 }];
 
-export interface Decision {
+export interface ScalingDecision {
   readonly replicas: number;
   /** For the condition AbleToScale. */
   readonly stabilized: readonly [reason: string, message: string] | undefined;
@@ -42,14 +42,14 @@ export interface Decision {
  */
 export function decideReplicas(
   spec: HorizontalPodAutoscalerSpec,
-  history: History,
-  state: { readonly currentReplicas: number; readonly desired: number; readonly nowMs: number },
-): Decision {
-  const { currentReplicas, desired, nowMs } = state;
+  history: ScalingHistory,
+  state: { readonly currentReplicas: number; readonly desiredReplicas: number; readonly nowMs: number },
+): ScalingDecision {
+  const { currentReplicas, desiredReplicas, nowMs } = state;
   const up = spec.behavior?.scaleUp;
-  const down = spec.behavior?.scaleDown;
+  const scaleDownRules = spec.behavior?.scaleDown;
   const upWindowMs = (up?.stabilizationWindowSeconds ?? 0) * 1000;
-  const downWindowMs = (down?.stabilizationWindowSeconds ?? downStabilizationDefaultSeconds) * 1000;
+  const downWindowMs = (scaleDownRules?.stabilizationWindowSeconds ?? downStabilizationDefaultSeconds) * 1000;
   history.recommendations = history.recommendations.filter(
     ({ atMs }) => nowMs - atMs < Math.max(upWindowMs, downWindowMs),
   );
@@ -57,15 +57,15 @@ export function decideReplicas(
     history.recommendations
       .filter(({ atMs }) => nowMs - atMs < windowMs)
       .map((recommendation) => recommendation.replicas);
-  const lowest = Math.min(desired, ...within(upWindowMs));
-  const highest = Math.max(desired, ...within(downWindowMs));
-  history.recommendations.push({ atMs: nowMs, replicas: desired });
+  const lowest = Math.min(desiredReplicas, ...within(upWindowMs));
+  const highestRecommendation = Math.max(desiredReplicas, ...within(downWindowMs));
+  history.recommendations.push({ atMs: nowMs, replicas: desiredReplicas });
   const hasNoBehavior = spec.behavior === undefined;
-  const stable = hasNoBehavior ? highest : Math.min(Math.max(currentReplicas, lowest), highest);
+  const stable = hasNoBehavior ? highestRecommendation : Math.min(Math.max(currentReplicas, lowest), highestRecommendation);
   const stabilized =
-    stable === desired
+    stable === desiredReplicas
       ? undefined
-      : desired < stable
+      : desiredReplicas < stable
         ? ([
             'ScaleDownStabilized',
             'recent recommendations were higher than current one, applying the highest recent recommendation',
@@ -89,7 +89,7 @@ export function decideReplicas(
     return { replicas: Math.max(limit, Math.min(min, spec.maxReplicas)), stabilized, limited };
   }
   if (stable < currentReplicas) {
-    const least = downLimit(down, history, currentReplicas, nowMs);
+    const least = computeScaleDownLimit(scaleDownRules, history, currentReplicas, nowMs);
     const limit = Math.max(least, min);
     if (stable >= limit)
       return { replicas: Math.min(stable, spec.maxReplicas), stabilized, limited: undefined };
@@ -113,7 +113,7 @@ function sumRecentChanges(changes: readonly TimedReplicas[], periodSeconds: numb
 
 function upLimit(
   rules: HPAScalingRules | undefined,
-  history: History,
+  history: ScalingHistory,
   currentReplicas: number,
   nowMs: number,
 ): number {
@@ -121,33 +121,33 @@ function upLimit(
   if (select === 'Disabled') return currentReplicas;
   const limits = (rules?.policies ?? upDefault).map(({ type, value, periodSeconds }) => {
     const startOfPeriod =
-      currentReplicas - sumRecentChanges(history.ups, periodSeconds, nowMs) + sumRecentChanges(history.downs, periodSeconds, nowMs);
+      currentReplicas - sumRecentChanges(history.ups, periodSeconds, nowMs) + sumRecentChanges(history.scaleDowns, periodSeconds, nowMs);
     return type === 'Pods' ? startOfPeriod + value : Math.ceil(startOfPeriod * (1 + value / 100));
   });
   return Math.max(currentReplicas, select === 'Min' ? Math.min(...limits) : Math.max(...limits));
 }
 
-function downLimit(
+function computeScaleDownLimit(
   rules: HPAScalingRules | undefined,
-  history: History,
+  history: ScalingHistory,
   currentReplicas: number,
   nowMs: number,
 ): number {
   const select = rules?.selectPolicy ?? 'Max';
   if (select === 'Disabled') return currentReplicas;
-  const limits = (rules?.policies ?? downDefault).map(({ type, value, periodSeconds }) => {
+  const limits = (rules?.policies ?? defaultScaleDownPolicies).map(({ type, value, periodSeconds }) => {
     const startOfPeriod =
-      currentReplicas + sumRecentChanges(history.downs, periodSeconds, nowMs) - sumRecentChanges(history.ups, periodSeconds, nowMs);
+      currentReplicas + sumRecentChanges(history.scaleDowns, periodSeconds, nowMs) - sumRecentChanges(history.ups, periodSeconds, nowMs);
     return type === 'Pods' ? startOfPeriod - value : Math.floor(startOfPeriod * (1 - value / 100));
   });
   return Math.min(currentReplicas, select === 'Min' ? Math.max(...limits) : Math.min(...limits));
 }
 
 /** Records a change of size. Policies consider at most the last half hour. */
-export function recordScaleEvent(history: History, oldReplicas: number, to: number, nowMs: number): void {
+export function recordScaleEvent(history: ScalingHistory, oldReplicas: number, to: number, nowMs: number): void {
   const recent = (changes: TimedReplicas[]) => changes.filter(({ atMs }) => nowMs - atMs < periodMaxMs);
   history.ups = recent(history.ups);
-  history.downs = recent(history.downs);
+  history.scaleDowns = recent(history.scaleDowns);
   if (to > oldReplicas) history.ups.push({ atMs: nowMs, replicas: to - oldReplicas });
-  if (to < oldReplicas) history.downs.push({ atMs: nowMs, replicas: oldReplicas - to });
+  if (to < oldReplicas) history.scaleDowns.push({ atMs: nowMs, replicas: oldReplicas - to });
 }

@@ -54,7 +54,7 @@ export async function proposeByMetric(
 }
 
 /** Returns the prefix of a metric's error message in the Event about all metrics. */
-export function failurePrefix({ resource, containerResource, object, external }: MetricSpec): string {
+export function failurePrefixOf({ resource, containerResource, object, external }: MetricSpec): string {
   if (resource !== undefined) return `failed to get ${resource.name} resource metric value: `;
   if (containerResource !== undefined)
     return `failed to get ${containerResource.container} container metric value: `;

@@ -18,9 +18,9 @@ import { type CallContext, isConflict, keyOf } from '@kubelab/client';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { autoscalerKind } from '../../kinds.js';
-import { decideReplicas, type History, newHistory, recordScaleEvent } from './autoscaler-behavior.js';
+import { decideReplicas, type ScalingHistory, newHistory, recordScaleEvent } from './autoscaler-behavior.js';
 import { type Proposal, toleranceDefault } from './autoscaler-metrics.js';
-import { failurePrefix, proposeByMetric } from './autoscaler-sources.js';
+import { failurePrefixOf, proposeByMetric } from './autoscaler-sources.js';
 import { getScale, type ScaleTarget } from './scale-target.js';
 
 const syncEveryMs = 15_000;
@@ -42,11 +42,11 @@ export const autoscalerController: Controller = {
   eventSource: 'horizontal-pod-autoscaler',
   workers: 2,
   start: (context, queue) => {
-    const histories = new Map<string, History>();
+    const histories = new Map<string, ScalingHistory>();
     const selectors: Selectors = new Map();
     context.informer<Pod>(podKind);
     context.informer(crdKind);
-    context.informer<Autoscaler>(autoscalerKind).handle({
+    context.informer<Autoscaler>(autoscalerKind).addHandlers({
       // The controller writes the status every time, so only a new or changed spec triggers an immediate
       // reconciliation.
       changed: (autoscaler, old, trace) =>
@@ -71,13 +71,13 @@ export const autoscalerController: Controller = {
 class Reconciliation {
   readonly #context: ControllerContext;
   #autoscaler: Autoscaler;
-  readonly #history: History;
+  readonly #history: ScalingHistory;
   readonly #callContext: CallContext;
   readonly #nowMs: number;
   readonly #observed: { readonly observedGeneration?: number };
   readonly #status: HorizontalPodAutoscalerStatus;
 
-  constructor(context: ControllerContext, autoscaler: Autoscaler, history: History, callContext: CallContext) {
+  constructor(context: ControllerContext, autoscaler: Autoscaler, history: ScalingHistory, callContext: CallContext) {
     this.#context = context;
     this.#autoscaler = autoscaler;
     this.#history = history;
@@ -155,7 +155,7 @@ class Reconciliation {
 
   async #sizeByMetrics(spec: Spec, target: ScaleTarget, selectors: Selectors): Promise<Size | undefined> {
     const pods = this.#podsOf(target, selectors);
-    const highestProposal = typeof pods === 'string' ? pods : await this.#highestProposal(spec, target, pods);
+    const highestProposal = typeof pods === 'string' ? pods : await this.#findHighestProposal(spec, target, pods);
     if (typeof highestProposal === 'string') {
       this.#recordEvent('Warning', 'FailedComputeMetricsReplicas', highestProposal);
       return undefined;
@@ -169,7 +169,7 @@ class Reconciliation {
     const currentReplicas = target.replicas;
     const { replicas, stabilized, limited } = decideReplicas(spec, this.#history, {
       currentReplicas,
-      desired: highestProposal.replicas,
+      desiredReplicas: highestProposal.replicas,
       nowMs: this.#nowMs,
     });
     this.#setCondition('AbleToScale', 'True', ...(stabilized ?? readyForScale));
@@ -221,7 +221,7 @@ class Reconciliation {
    * Returns an error message if a metric fails and no other recommends at least the current size: incomplete
    * metrics may scale up, but never down.
    */
-  async #highestProposal(
+  async #findHighestProposal(
     { metrics = [], behavior }: Spec,
     target: ScaleTarget,
     pods: readonly Pod[],
@@ -261,7 +261,7 @@ class Reconciliation {
       `the HPA was unable to compute the replica count: ${firstFailure.message}`,
     );
     const share = `${failures.length} invalid out of ${metrics.length}`;
-    return `invalid metrics (${share}), first error is: ${failurePrefix(firstFailure.spec)}${firstFailure.message}`;
+    return `invalid metrics (${share}), first error is: ${failurePrefixOf(firstFailure.spec)}${firstFailure.message}`;
   }
 
   async #scale(target: ScaleTarget, { replicas, reason }: Size): Promise<void> {

@@ -40,12 +40,12 @@ export const disruptionController: Controller = {
     const budgets = context.informer<Budget>(disruptionBudgetKind);
     context.informer(crdKind);
     context.informer(replicaSetKind);
-    budgets.handle({ changed: (budget, _old, trace) => queue.add(keyOf(budget), trace) });
+    budgets.addHandlers({ changed: (budget, _old, trace) => queue.add(keyOf(budget), trace) });
     const enqueueBudgets = (pod: Pod, trace: CallContext['trace']) => {
       for (const budget of budgets.inNamespace(pod.metadata.namespace))
         if (selects(budget, pod)) queue.add(keyOf(budget), trace);
     };
-    context.informer<Pod>(podKind).handle({
+    context.informer<Pod>(podKind).addHandlers({
       changed: (pod, old, trace) => {
         enqueueBudgets(pod, trace);
         if (staleAtMs(pod) !== undefined) queue.add(podPrefix + keyOf(pod));
@@ -81,29 +81,29 @@ async function reconcile(
     .filter((pod) => selects(budget, pod));
   const nowMs = context.world.clock.nowMs();
   const expected = await computeExpectedCounts(context, budget, pods, callContext);
-  const disrupted = stillDisrupted(budget, pods, nowMs);
+  const disruptedPods = stillDisrupted(budget, pods, nowMs);
   const status =
     typeof expected === 'string'
-      ? failedStatus(budget, expected, nowMs)
-      : buildStatus(budget, { pods, disrupted, expected, nowMs });
+      ? buildFailedStatus(budget, expected, nowMs)
+      : buildStatus(budget, { pods, disruptedPods, expected, nowMs });
   for (const pod of pods) {
     const { name, deletionTimestamp } = pod.metadata;
     const wasGranted = Object.hasOwn(budget.status?.disruptedPods ?? {}, name);
-    if (!wasGranted || deletionTimestamp !== undefined || Object.hasOwn(disrupted, name)) continue;
+    if (!wasGranted || deletionTimestamp !== undefined || Object.hasOwn(disruptedPods, name)) continue;
     const message = `Pod was expected by PDB ${key} to be deleted but it wasn't`;
     context.events.record(pod, { type: 'Warning', reason: 'NotDeleted', message });
   }
   recordProblems(context, budget, { pods, expected }, callContext.trace);
   if (!sameStatus(disruptionBudgetKind, status, budget.status))
     await context.client.for<Budget>(disruptionBudgetKind).updateStatus({ ...budget, status }, callContext);
-  for (const grantedAt of Object.values(disrupted)) queue.addAfter(key, Date.parse(grantedAt) + deletionTimeoutMs - nowMs);
+  for (const grantedAt of Object.values(disruptedPods)) queue.addAfter(key, Date.parse(grantedAt) + deletionTimeoutMs - nowMs);
   return undefined;
 }
 
 function recordProblems(
   context: ControllerContext,
   budget: Budget,
-  { pods, expected }: { readonly pods: readonly Pod[]; readonly expected: Expected | string },
+  { pods, expected }: { readonly pods: readonly Pod[]; readonly expected: ExpectedCounts | string },
   trace: CallContext['trace'],
 ): void {
   const recordEvent = (type: 'Normal' | 'Warning', reason: string, message: string) =>
@@ -134,7 +134,7 @@ function stillDisrupted(budget: Budget, pods: readonly Pod[], nowMs: number): Re
   );
 }
 
-interface Expected {
+interface ExpectedCounts {
   readonly expectedPods: number;
   readonly desiredHealthy: number;
 }
@@ -156,7 +156,7 @@ async function computeExpectedCounts(
   budget: Budget,
   pods: readonly Pod[],
   callContext: CallContext,
-): Promise<Expected | string> {
+): Promise<ExpectedCounts | string> {
   const { maxUnavailable, minAvailable } = budget.spec ?? {};
   if (maxUnavailable === undefined && minAvailable === undefined)
     return { expectedPods: 0, desiredHealthy: 0 };
@@ -204,17 +204,17 @@ async function scaleOfOwners(
 
 function buildStatus(
   budget: Budget,
-  observedState: { pods: readonly Pod[]; disrupted: Record<string, string>; expected: Expected; nowMs: number },
+  observedState: { pods: readonly Pod[]; disruptedPods: Record<string, string>; expected: ExpectedCounts; nowMs: number },
 ): PodDisruptionBudgetStatus {
-  const { pods, disrupted, expected, nowMs } = observedState;
-  const healthy = pods.filter(
+  const { pods, disruptedPods, expected, nowMs } = observedState;
+  const healthyCount = pods.filter(
     (pod) =>
       pod.metadata.deletionTimestamp === undefined &&
-      getField(disrupted, pod.metadata.name) === undefined &&
+      getField(disruptedPods, pod.metadata.name) === undefined &&
       isReady(pod),
   ).length;
   const { expectedPods: count, desiredHealthy } = expected;
-  const allowedCount = count <= 0 ? 0 : Math.max(0, healthy - desiredHealthy);
+  const allowedCount = count <= 0 ? 0 : Math.max(0, healthyCount - desiredHealthy);
   const condition = {
     type: 'DisruptionAllowed',
     status: allowedCount > 0 ? 'True' : 'False',
@@ -224,18 +224,18 @@ function buildStatus(
     lastTransitionTime: '',
   };
   return {
-    currentHealthy: healthy,
+    currentHealthy: healthyCount,
     desiredHealthy,
     disruptionsAllowed: allowedCount,
     expectedPods: count,
     observedGeneration: budget.metadata.generation ?? 0,
-    ...(Object.keys(disrupted).length === 0 ? {} : { disruptedPods: disrupted }),
+    ...(Object.keys(disruptedPods).length === 0 ? {} : { disruptedPods: disruptedPods }),
     conditions: withCondition(budget.status?.conditions, condition, nowMs),
   };
 }
 
 /** Allows no evictions while the expected number of pods is unknown. */
-function failedStatus(budget: Budget, message: string, nowMs: number): PodDisruptionBudgetStatus {
+function buildFailedStatus(budget: Budget, message: string, nowMs: number): PodDisruptionBudgetStatus {
   const observedGeneration = budget.status?.observedGeneration ?? 0;
   const condition = {
     type: 'DisruptionAllowed',

@@ -33,21 +33,21 @@ const controllerName = 'endpoint-controller';
 /** Reconciles a Service when it changes, or when one of its pods does. */
 export function watchServices(context: ControllerContext, queue: WorkQueue): void {
   const services = context.informer<Service>(serviceKind);
-  services.handle({
+  services.addHandlers({
     changed: (service, _old, trace) => queue.add(keyOf(service), trace),
     deleted: (service) => queue.add(keyOf(service)),
   });
-  const enqueueFor = (pod: Pod, trace: CallContext['trace']) => {
+  const enqueueServicesOf = (pod: Pod, trace: CallContext['trace']) => {
     for (const service of services.inNamespace(pod.metadata.namespace))
       if (selects(service, pod)) queue.add(keyOf(service), trace);
   };
-  context.informer<Pod>(podKind).handle({
+  context.informer<Pod>(podKind).addHandlers({
     changed: (pod, old, trace) => {
       if (old !== undefined && !affectsEndpoints(pod, old)) return;
-      enqueueFor(pod, trace);
-      if (old !== undefined && !deepEqual(old.metadata.labels, pod.metadata.labels)) enqueueFor(old, trace);
+      enqueueServicesOf(pod, trace);
+      if (old !== undefined && !deepEqual(old.metadata.labels, pod.metadata.labels)) enqueueServicesOf(old, trace);
     },
-    deleted: enqueueFor,
+    deleted: enqueueServicesOf,
   });
 }
 
@@ -77,7 +77,7 @@ function selects(service: Service, pod: Pod): boolean {
  * Whether the Service's endpoints are derived from pods. If not, the controllers never modify its Endpoints
  * or EndpointSlices.
  */
-export function followsPods({ spec }: Service): boolean {
+export function hasManagedEndpoints({ spec }: Service): boolean {
   return Object.keys(spec?.selector ?? {}).length > 0 && spec?.type !== 'ExternalName';
 }
 
@@ -156,7 +156,7 @@ export function groupByPorts(
 }
 
 /** A pod with a hostname in a headless Service has its own DNS name. */
-export function hostnameIn(service: Service, pod: Pod): { hostname?: string } {
+export function hostnameFieldOf(service: Service, pod: Pod): { hostname?: string } {
   const { hostname = '', subdomain } = pod.spec ?? {};
   return hostname !== '' && subdomain === service.metadata.name ? { hostname } : {};
 }
@@ -175,7 +175,7 @@ export const endpointsController: Controller = {
     watchServices(context, queue);
     const services = context.informer<Service>(serviceKind);
     const endpointsInformer = context.informer<Endpoints>(endpointsKind);
-    endpointsInformer.handle({
+    endpointsInformer.addHandlers({
       changed: (endpoints, old) => {
         const hasService = services.get(keyOf(endpoints)) !== undefined;
         // React to changed subsets, even after the controller's own writes. If the watch was behind, the
@@ -194,7 +194,7 @@ export const endpointsController: Controller = {
       deleted: (endpoints) => queue.add(keyOf(endpoints)),
     });
     const triggerTimes = new TriggerTimes();
-    services.handle({ deleted: (service) => triggerTimes.forget(keyOf(service)) });
+    services.addHandlers({ deleted: (service) => triggerTimes.forget(keyOf(service)) });
     return (key, callContext) => reconcileEndpoints(context, triggerTimes, key, callContext);
   },
 };
@@ -215,19 +215,19 @@ async function reconcileEndpoints(
       );
     return undefined;
   }
-  if (!followsPods(service)) return undefined;
+  if (!hasManagedEndpoints(service)) return undefined;
   const selected = selectedPods(context, service);
   const triggerTime = triggerTimes.computeTriggerTime(service, selected);
   const { subsets, isTruncated } = subsetsOf(service, selected);
-  const headless = service.spec?.clusterIP === 'None' ? '' : undefined;
+  const headlessValue = service.spec?.clusterIP === 'None' ? '' : undefined;
   const labels = definedEntries({
     ...service.metadata.labels,
     [managedBy]: controllerName,
-    [headlessLabel]: headless,
+    [headlessLabel]: headlessValue,
   });
   const overCapacityValue = isTruncated ? 'truncated' : undefined;
   // As in Kubernetes, the headless label alone causes no write.
-  const storedLabels = definedEntries({ ...existingEndpoints?.metadata.labels, [headlessLabel]: headless });
+  const storedLabels = definedEntries({ ...existingEndpoints?.metadata.labels, [headlessLabel]: headlessValue });
   const stored = [existingEndpoints?.subsets ?? [], storedLabels, existingEndpoints?.metadata.annotations?.[overCapacity]];
   if (deepEqual(stored, [subsets, labels, overCapacityValue])) return undefined;
   const annotations = definedEntries({
@@ -273,7 +273,7 @@ function subsetsOf(service: Service, selected: readonly Pod[]) {
     .sort((a, b) => Number(serves(b)) - Number(serves(a)));
   const addressOf = (pod: Pod): EndpointAddress => ({
     ip: podAddress(pod, family) ?? '',
-    ...hostnameIn(service, pod),
+    ...hostnameFieldOf(service, pod),
     ...(pod.spec?.nodeName === undefined ? {} : { nodeName: pod.spec.nodeName }),
     targetRef: targetRef(pod),
   });
@@ -300,12 +300,12 @@ function groupByPods(service: Service, backendPods: readonly Pod[]): { ports: Re
   const groups = groupByPorts(service, backendPods);
   // A headless Service needs no ports.
   if ((service.spec?.ports ?? []).length === 0) return groups;
-  const distinct = new Map(groups.flatMap(({ ports }) => ports).map((port) => [JSON.stringify(port), port]));
+  const distinctPorts = new Map(groups.flatMap(({ ports }) => ports).map((port) => [JSON.stringify(port), port]));
   const subsets = new Map<string, { ports: ResolvedPort[]; pods: Pod[] }>();
-  for (const port of inHashOrder('Endpoints', [...distinct.values()])) {
-    const having = groups.filter(({ ports }) => ports.some((other) => deepEqual(other, port)));
-    const key = having.map((group) => groups.indexOf(group)).join();
-    const subset = subsets.get(key) ?? { ports: [], pods: having.flatMap(({ pods }) => pods) };
+  for (const port of inHashOrder('Endpoints', [...distinctPorts.values()])) {
+    const groupsWithPort = groups.filter(({ ports }) => ports.some((other) => deepEqual(other, port)));
+    const key = groupsWithPort.map((group) => groups.indexOf(group)).join();
+    const subset = subsets.get(key) ?? { ports: [], pods: groupsWithPort.flatMap(({ pods }) => pods) };
     subset.ports.push(port);
     subsets.set(key, subset);
   }

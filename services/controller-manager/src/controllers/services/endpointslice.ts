@@ -12,9 +12,9 @@ import { keyOf } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { isReady, podAddress } from '../../pods.js';
 import {
-  followsPods,
+  hasManagedEndpoints,
   groupByPorts,
-  hostnameIn,
+  hostnameFieldOf,
   isBackend,
   needsUserAction,
   selectedPods,
@@ -46,7 +46,7 @@ export const endpointSliceController: Controller = {
     const writer = new SliceWriter(context, queue, { manager, endpointsMax, ownerKind: serviceKind });
     const triggerTimes = new TriggerTimes();
     const hintEvents = new HintEventRecorder(context.events);
-    services.handle({
+    services.addHandlers({
       deleted: (service) => {
         triggerTimes.forget(keyOf(service));
         hintEvents.forget(service);
@@ -60,10 +60,10 @@ export const endpointSliceController: Controller = {
         await writer.remove(key, owned, callContext);
         return undefined;
       }
-      if (!followsPods(service)) return undefined;
+      if (!hasManagedEndpoints(service)) return undefined;
       const selected = selectedPods(context, service);
       const pods = withoutOrphanedPods(context, service, selected);
-      const groups = groupsOf(context, service, pods, hintEvents);
+      const groups = buildEndpointGroups(context, service, pods, hintEvents);
       const labels = {
         ...service.metadata.labels,
         [headlessLabel]: service.spec?.clusterIP === 'None' ? '' : undefined,
@@ -91,7 +91,7 @@ function watchTopology(context: ControllerContext, enqueue: (key: string) => voi
   const enqueueTopologyAware = () => {
     for (const service of services.list()) if (isTopologyAware(service)) enqueue(keyOf(service));
   };
-  context.informer<Node>(nodeKind).handle({
+  context.informer<Node>(nodeKind).addHandlers({
     changed: (node, old) => {
       if (old === undefined || topologyOf(old) !== topologyOf(node)) enqueueTopologyAware();
     },
@@ -132,7 +132,7 @@ function withoutOrphanedPods(
  * Groups a Service's endpoints by IP family and ports, because each combination needs separate
  * EndpointSlices.
  */
-function groupsOf(
+function buildEndpointGroups(
   context: ControllerContext,
   service: Service,
   servicePods: readonly Pod[],
@@ -145,7 +145,7 @@ function groupsOf(
       servicePods.filter((pod) => isBackend(pod, addressType)),
     );
     const plain = groups.flatMap(({ pods }) =>
-      pods.map((pod) => endpointOf(context, service, pod, addressType)),
+      pods.map((pod) => buildEndpoint(context, service, pod, addressType)),
     );
     const { endpoints, obstacle } = withHints(service, plain, nodes);
     hintEvents.update(service, addressType, obstacle);
@@ -156,7 +156,7 @@ function groupsOf(
 }
 
 /** `serving` means that the pod is ready; `ready` also requires that it is not terminating (KEP-1672). */
-function endpointOf(context: ControllerContext, service: Service, pod: Pod, addressType: IpFamily): Endpoint {
+function buildEndpoint(context: ControllerContext, service: Service, pod: Pod, addressType: IpFamily): Endpoint {
   const terminating = pod.metadata.deletionTimestamp !== undefined;
   const publishesNotReady = service.spec?.publishNotReadyAddresses === true;
   const serving = isReady(pod);
@@ -165,7 +165,7 @@ function endpointOf(context: ControllerContext, service: Service, pod: Pod, addr
   return {
     addresses: [standardIp(podAddress(pod, addressType) ?? '')],
     conditions: { ready: publishesNotReady || (serving && !terminating), serving, terminating },
-    ...hostnameIn(service, pod),
+    ...hostnameFieldOf(service, pod),
     ...(nodeName === undefined ? {} : { nodeName }),
     ...(zone === undefined ? {} : { zone }),
     targetRef: targetRef(pod),

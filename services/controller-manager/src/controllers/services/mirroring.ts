@@ -27,8 +27,8 @@ export const endpointSliceMirroringController: Controller = {
     const services = context.informer<Service>(serviceKind);
     const endpoints = context.informer<Endpoints>(endpointsKind);
     const enqueue = (object: KubeObject) => queue.add(keyOf(object));
-    services.handle({ changed: enqueue, deleted: enqueue });
-    endpoints.handle({ changed: enqueue, deleted: enqueue });
+    services.addHandlers({ changed: enqueue, deleted: enqueue });
+    endpoints.addHandlers({ changed: enqueue, deleted: enqueue });
     const writer = new SliceWriter(context, queue, { manager, endpointsMax, ownerKind: endpointsKind });
     return async (key, callContext) => {
       if (writer.isBehind(key, callContext)) return undefined;
@@ -39,7 +39,7 @@ export const endpointSliceMirroringController: Controller = {
       }
       const annotations = { ...owner.metadata.annotations, [lastAppliedAnnotation]: undefined };
       await writer.write(
-        { owner, groups: groupsOf(owner), labels: owner.metadata.labels ?? {}, annotations },
+        { owner, groups: buildEndpointGroups(owner), labels: owner.metadata.labels ?? {}, annotations },
         callContext,
       );
       return undefined;
@@ -52,7 +52,7 @@ function isMirrored({ metadata: { labels, annotations } }: Endpoints, service: S
   return labels?.[skipLabel] !== 'true' && annotations?.[leaderAnnotation] === undefined;
 }
 
-function groupsOf({ subsets = [] }: Endpoints): EndpointGroup[] {
+function buildEndpointGroups({ subsets = [] }: Endpoints): EndpointGroup[] {
   return subsets.flatMap(({ addresses = [], notReadyAddresses = [], ports = [] }) => {
     const mirroredAddresses = [...addresses, ...notReadyAddresses].slice(0, endpointsMax).map(({ ip, ...rest }, index) => ({
       family: ipFamilyOf(ip),

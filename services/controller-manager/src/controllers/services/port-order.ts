@@ -3,7 +3,7 @@ import { md5 } from '@noble/hashes/legacy.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 
 /** The fields of a port as Go prints them, for each kind. */
-const goFields = {
+const goFieldFormatters = {
   Endpoints: ({ name, port, protocol }: Port) =>
     `Name:(string)${name} Port:(int32)${port} Protocol:(v1.Protocol)${protocol}`,
   EndpointSlice: ({ name, port, protocol }: Port) =>
@@ -14,10 +14,10 @@ const goFields = {
  * Sorts the ports of Endpoints or an EndpointSlice by the same hash as Kubernetes. A client that wrongly
  * relies on the Service's port order then fails on kubelab as it would on Kubernetes.
  */
-export function inHashOrder<T extends Port>(kind: keyof typeof goFields, ports: readonly T[]): T[] {
+export function inHashOrder<T extends Port>(kind: keyof typeof goFieldFormatters, ports: readonly T[]): T[] {
   if (ports.length < 2) return [...ports];
   const textOf = (port: T) =>
-    `(v1.EndpointPort){${goFields[kind](port)} AppProtocol:(*string)${port.appProtocol ?? '<nil>'}}`;
+    `(v1.EndpointPort){${goFieldFormatters[kind](port)} AppProtocol:(*string)${port.appProtocol ?? '<nil>'}}`;
   return ports
     .map((port) => ({ port, hash: bytesToHex(md5(utf8ToBytes(textOf(port)))) }))
     .sort((a, b) => (a.hash < b.hash ? -1 : 1))

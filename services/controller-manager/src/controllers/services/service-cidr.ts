@@ -33,8 +33,8 @@ export const serviceCidrController: Controller = {
     const enqueueAll = () => {
       for (const { metadata } of ranges.list()) queue.add(metadata.name);
     };
-    ranges.handle({ changed: enqueueAll });
-    context.informer(addressKind).handle({ deleted: enqueueAll });
+    ranges.addHandlers({ changed: enqueueAll });
+    context.informer(addressKind).addHandlers({ deleted: enqueueAll });
     const isInUse = async (range: ServiceCIDR, callContext: CallContext) => {
       if (isNeeded(context, range)) {
         await setReadyCondition(context, range, terminating, callContext);

@@ -72,7 +72,7 @@ export class SliceWriter {
     };
     const informer = context.informer<EndpointSlice>(endpointSliceKind);
     this.#slices = informer.index(keysOf);
-    informer.handle({
+    informer.addHandlers({
       changed: (slice, oldSlice) => {
         onSliceEvent(slice);
         if (oldSlice !== undefined && !deepEqual(keysOf(oldSlice), keysOf(slice))) onSliceEvent(oldSlice);
@@ -119,9 +119,9 @@ export class SliceWriter {
       deepEqual(labelsOf(slice), labels) &&
       (marks.annotations === undefined ||
         deepEqual(withTriggerTime(slice.metadata.annotations), withTriggerTime(marks.annotations)));
-    const existing = this.slicesOf(key);
+    const existingSlices = this.slicesOf(key);
     // The empty slice of an earlier Service with this name is reused until there are endpoints.
-    const owned = existing.filter(
+    const owned = existingSlices.filter(
       (slice) => isOwnedBy(slice, owner) || (isIdle(slice) && hasDesiredMetadata(slice)),
     );
     const { create, update, remove } = planSlices(owned, groups, endpointsMax, hasDesiredMetadata);
@@ -149,8 +149,8 @@ export class SliceWriter {
     for (const { slice, group } of update) await save(slice, group);
     // Delete the slices that this owner does not own, unless the owner is terminating: an orphaning deletion
     // removes the owner reference from slices that must remain.
-    const foreign = deletionTimestamp === undefined ? existing.filter((slice) => !owned.includes(slice)) : [];
-    await this.remove(key, [...remove, ...foreign], callContext);
+    const unownedSlices = deletionTimestamp === undefined ? existingSlices.filter((slice) => !owned.includes(slice)) : [];
+    await this.remove(key, [...remove, ...unownedSlices], callContext);
   }
 
   async remove(key: string, slices: readonly EndpointSlice[], callContext: CallContext): Promise<void> {

@@ -31,7 +31,7 @@ const endpointKey = (endpoint: Endpoint): string =>
  * then to new slices. `isLabelled` returns false for a slice whose labels must be updated. Pure.
  */
 export function planSlices(
-  existing: readonly EndpointSlice[],
+  existingSlices: readonly EndpointSlice[],
   groups: readonly EndpointGroup[],
   endpointsMax: number,
   isLabelled: (slice: EndpointSlice) => boolean,
@@ -41,10 +41,10 @@ export function planSlices(
   const remove: EndpointSlice[] = [];
   const desiredGroups = new Map<string, EndpointGroup>();
   for (const group of groups) {
-    const earlier = desiredGroups.get(groupKey(group))?.endpoints ?? [];
-    desiredGroups.set(groupKey(group), { ...group, endpoints: [...earlier, ...group.endpoints] });
+    const earlierEndpoints = desiredGroups.get(groupKey(group))?.endpoints ?? [];
+    desiredGroups.set(groupKey(group), { ...group, endpoints: [...earlierEndpoints, ...group.endpoints] });
   }
-  const sorted = [...existing].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  const sorted = [...existingSlices].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   for (const slice of sorted) if (!desiredGroups.has(groupKey(slice))) remove.push(slice);
   for (const [key, group] of desiredGroups) {
     const unplacedByKey = new Map(group.endpoints.map((endpoint) => [endpointKey(endpoint), endpoint]));

@@ -32,7 +32,7 @@ function zoneAndCpuOf({ metadata, status }: Node): { zone: string; cpu: number }
     : undefined;
 }
 
-interface Hinted {
+interface HintResult {
   readonly endpoints: readonly Endpoint[];
   /** The reason why the mode Auto gives no hints, in Kubernetes' words. */
   readonly obstacle?: string;
@@ -44,7 +44,7 @@ interface Hinted {
  * CPUs. It adds no hints if that would be unfair: with fewer endpoints than zones, with an endpoint or node
  * without a zone, or if a zone would get more than 20 % above its share.
  */
-export function withHints(service: Service, endpoints: readonly Endpoint[], nodes: readonly Node[]): Hinted {
+export function withHints(service: Service, endpoints: readonly Endpoint[], nodes: readonly Node[]): HintResult {
   if (isTopologyAware(service)) return distributeByZone(endpoints, nodes);
   const { trafficDistribution } = service.spec ?? {};
   if (trafficDistribution === undefined) return { endpoints };
@@ -60,7 +60,7 @@ function withLocalityHints(endpoint: Endpoint, distribution: string): Endpoint {
   return conditions?.ready === false || Object.keys(hints).length === 0 ? endpoint : { ...endpoint, hints };
 }
 
-function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]): Hinted {
+function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]): HintResult {
   const readyEndpoints = endpoints.filter(({ conditions }) => conditions?.ready !== false);
   const shares = sharesOf(nodes, readyEndpoints.length);
   if (typeof shares === 'string') return { endpoints, obstacle: shares };
@@ -76,20 +76,20 @@ function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]
   for (;;) {
     zones.sort((a, b) => surplus(a) - surplus(b));
     const [receiver, donor] = [zones.at(0), zones.at(-1)];
-    const gaps = [surplus(donor), -surplus(receiver)];
+    const imbalances = [surplus(donor), -surplus(receiver)];
     // A move must bring both zones nearer to their shares, and one of them by a whole endpoint.
-    const moved = Math.min(...gaps) >= 0.5 && Math.max(...gaps) >= 1 ? donor?.members.pop() : undefined;
+    const moved = Math.min(...imbalances) >= 0.5 && Math.max(...imbalances) >= 1 ? donor?.members.pop() : undefined;
     if (moved === undefined || receiver === undefined) break;
     receiver.members.push(moved);
     reassigned.set(moved, receiver.name);
   }
-  const hinted = (endpoint: Endpoint) => ({
+  const withZoneHint = (endpoint: Endpoint) => ({
     ...endpoint,
     hints: { forZones: [{ name: reassigned.get(endpoint) ?? endpoint.zone ?? '' }] },
   });
   return {
     endpoints: endpoints.map((endpoint) =>
-      endpoint.conditions?.ready === false ? endpoint : hinted(endpoint),
+      endpoint.conditions?.ready === false ? endpoint : withZoneHint(endpoint),
     ),
   };
 }
@@ -110,16 +110,16 @@ function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | 
   const shares = new Map<string, number>();
   let needed = 0;
   for (const [zone, cpu] of [...cpuByZone].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const exact = (cpu / total) * count;
-    const minimum = Math.ceil(exact * (1 / (1 + overloadThreshold)));
+    const exactShare = (cpu / total) * count;
+    const minimum = Math.ceil(exactShare * (1 / (1 + overloadThreshold)));
     needed += minimum;
-    shares.set(zone, Math.max(exact, minimum));
+    shares.set(zone, Math.max(exactShare, minimum));
   }
   if (needed <= count) return shares;
   return `Unable to allocate minimum required endpoints to each zone without exceeding overload threshold ${countsText}`;
 }
 
-const enabled = 'Topology Aware Hints has been enabled';
+const enabledMessage = 'Topology Aware Hints has been enabled';
 
 /** Writes an Event when topology-aware hints are enabled or disabled for a Service. */
 export class HintEventRecorder {
@@ -134,12 +134,12 @@ export class HintEventRecorder {
   update(service: Service, addressType: string, obstacle: string | undefined): void {
     const key = `${keyOf(service)} ${addressType}`;
     const previousState = this.#reported.get(key);
-    const withoutMode = previousState === enabled ? 'Topology Aware Hints has been disabled' : previousState;
-    const state = isTopologyAware(service) ? (obstacle ?? enabled) : withoutMode;
+    const withoutMode = previousState === enabledMessage ? 'Topology Aware Hints has been disabled' : previousState;
+    const state = isTopologyAware(service) ? (obstacle ?? enabledMessage) : withoutMode;
     if (state === undefined || state === previousState) return;
     this.#reported.set(key, state);
     const message = `${state}, addressType: ${addressType}`;
-    if (state === enabled)
+    if (state === enabledMessage)
       this.#events.record(service, { type: 'Normal', reason: 'TopologyAwareHintsEnabled', message });
     else this.#events.record(service, { type: 'Warning', reason: 'TopologyAwareHintsDisabled', message });
   }

@@ -114,12 +114,12 @@ class AttachDetach {
       changed: (object: T, _old: T | undefined, trace: Trace) => handle(object, trace),
       deleted: handle,
     });
-    volumes.handle(onAnyEvent(enqueueForVolume));
-    context.informer<Pod>(podKind).handle(onAnyEvent(enqueueForPod));
-    context.informer<Node>(nodeKind).handle(onAnyEvent(enqueueForNode));
-    context.informer<CSIDriver>(csiDriverKind).handle(onAnyEvent(enqueueForDriver));
-    context.informer<VolumeAttachment>(volumeAttachmentKind).handle(onAnyEvent(enqueueForAttachment));
-    context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).handle({
+    volumes.addHandlers(onAnyEvent(enqueueForVolume));
+    context.informer<Pod>(podKind).addHandlers(onAnyEvent(enqueueForPod));
+    context.informer<Node>(nodeKind).addHandlers(onAnyEvent(enqueueForNode));
+    context.informer<CSIDriver>(csiDriverKind).addHandlers(onAnyEvent(enqueueForDriver));
+    context.informer<VolumeAttachment>(volumeAttachmentKind).addHandlers(onAnyEvent(enqueueForAttachment));
+    context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).addHandlers({
       changed: (claim, _old, trace) => {
         for (const pod of this.#podsByClaim.get(keyOf(claim))) enqueueForPod(pod, trace);
       },
@@ -241,11 +241,11 @@ class AttachDetach {
     for (const [name, { volume, driver, pods }] of desiredVolumes) {
       const attachment = this.#context.informer<VolumeAttachment>(volumeAttachmentKind).get(name);
       if (attachment === undefined) {
-        const holders = await this.#tryAttach({ name, nodeName, driver }, volume, callContext);
+        const attachedNodes = await this.#tryAttach({ name, nodeName, driver }, volume, callContext);
         const users = this.#usersOf(volume).filter(
-          (user) => needsVolumes(user) && holders.includes(user.spec?.nodeName ?? ''),
+          (user) => needsVolumes(user) && attachedNodes.includes(user.spec?.nodeName ?? ''),
         );
-        if (holders.length > 0)
+        if (attachedNodes.length > 0)
           for (const pod of pods) warn(pod, formatMultiAttachError(volume.metadata.name, pod, users));
         continue;
       }
@@ -272,17 +272,17 @@ class AttachDetach {
   ): Promise<string[]> {
     const client = this.#context.client.for<VolumeAttachment>(volumeAttachmentKind);
     const persistentVolumeName = volume.metadata.name;
-    const holdersIn = (attachments: readonly VolumeAttachment[]) =>
+    const attachedNodesIn = (attachments: readonly VolumeAttachment[]) =>
       attachments
         .filter(({ spec }) => spec.source.persistentVolumeName === persistentVolumeName)
         .map(({ spec }) => spec.nodeName)
-        .filter((holder) => holder !== nodeName);
+        .filter((attachedNode) => attachedNode !== nodeName);
     if (!allowsSeveralNodes(volume)) {
-      const cachedNodes = holdersIn(this.#attachmentsByVolume.get(persistentVolumeName));
+      const cachedNodes = attachedNodesIn(this.#attachmentsByVolume.get(persistentVolumeName));
       // If the informer has no attachment to another node, ask the apiserver: an attachment may just have
       // been created.
-      const holders = cachedNodes.length > 0 ? cachedNodes : holdersIn((await client.list({}, callContext)).items);
-      if (holders.length > 0) return holders;
+      const attachedNodes = cachedNodes.length > 0 ? cachedNodes : attachedNodesIn((await client.list({}, callContext)).items);
+      if (attachedNodes.length > 0) return attachedNodes;
     }
     const spec = { attacher: driver, nodeName, source: { persistentVolumeName } };
     await client.create(

@@ -70,7 +70,7 @@ class ClaimBinder {
     );
     if (volume !== undefined) return this.#bind(volume);
     // A PVC without a class is assigned the default StorageClass retroactively (KEP-3333).
-    const storageClassName = className === undefined ? this.#defaultClass() : undefined;
+    const storageClassName = className === undefined ? this.#findDefaultClass() : undefined;
     if (storageClassName !== undefined)
       return this.#update({ ...claim, spec: { ...claim.spec, storageClassName } });
     if (isDelayed && claim.metadata.annotations?.[selectedNodeAnnotation] === undefined)
@@ -202,17 +202,17 @@ class ClaimBinder {
   }
 
   /** Returns the newest default StorageClass. Ties are broken by name. */
-  #defaultClass(): string | undefined {
-    const defaults = this.#classes
+  #findDefaultClass(): string | undefined {
+    const defaultClasses = this.#classes
       .list()
       .filter(isDefaultClass)
       .map(({ metadata }) => metadata);
-    defaults.sort(
+    defaultClasses.sort(
       (a, b) =>
         Date.parse(b.creationTimestamp ?? '') - Date.parse(a.creationTimestamp ?? '') ||
         (a.name < b.name ? -1 : 1),
     );
-    return defaults[0]?.name;
+    return defaultClasses[0]?.name;
   }
 
   async #markLost(reason: string, message: string): Promise<void> {

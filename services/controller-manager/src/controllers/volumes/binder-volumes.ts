@@ -9,7 +9,7 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
 import { claimKeyOf } from './volume-match.js';
-import { deletionObstacle, hasExternalDeleter } from './volume-plugins.js';
+import { deletionErrorOf, hasExternalDeleter } from './volume-plugins.js';
 import { removeData } from './volume-provisioner.js';
 
 /** Marks a claimRef that the binder or the scheduler has set, as opposed to a user. */
@@ -95,17 +95,17 @@ function unbound(volume: PersistentVolume): PersistentVolume {
 async function reclaim(context: ControllerContext, cachedVolume: PersistentVolume, callContext: CallContext): Promise<void> {
   const volume =
     cachedVolume.status?.phase === 'Failed' ? cachedVolume : await setPhase(context, cachedVolume, { phase: 'Released' }, callContext);
-  const fail = async (reason: string, message: string) => {
+  const markFailed = async (reason: string, message: string) => {
     const failedVolume = await setPhase(context, volume, { phase: 'Failed', message }, callContext);
     if (failedVolume !== volume) context.events.record(failedVolume, { type: 'Warning', reason, message });
   };
   const { persistentVolumeReclaimPolicy: policy, hostPath, nfs } = volume.spec ?? {};
   if (policy === 'Recycle' && (hostPath ?? nfs) === undefined)
-    return fail('VolumeFailedRecycle', 'No recycler plugin found for the volume!');
+    return markFailed('VolumeFailedRecycle', 'No recycler plugin found for the volume!');
   const isLocal = isLocallyProvisioned(volume);
   if (policy !== 'Delete' || (!isLocal && hasExternalDeleter(volume))) return;
-  const obstacle = isLocal ? await removeData(context, volume) : deletionObstacle(volume);
-  if (obstacle !== undefined) return fail('VolumeFailedDelete', obstacle);
+  const obstacle = isLocal ? await removeData(context, volume) : deletionErrorOf(volume);
+  if (obstacle !== undefined) return markFailed('VolumeFailedDelete', obstacle);
   const { name, uid } = volume.metadata;
   await ignoringNotFound(
     context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, callContext),

@@ -15,11 +15,11 @@ export const ephemeralVolumeController: Controller = {
   start: (context, queue) => {
     const pods = context.informer<Pod>(podKind);
     const podsByClaim = pods.index((pod) => volumesOf(pod).map((volume) => claimKeyOf(pod, volume)));
-    pods.handle({
+    pods.addHandlers({
       changed: (pod, old, trace) =>
         old === undefined && volumesOf(pod).length > 0 && queue.add(keyOf(pod), trace),
     });
-    context.informer(persistentVolumeClaimKind).handle({
+    context.informer(persistentVolumeClaimKind).addHandlers({
       deleted: (claim) => {
         for (const pod of podsByClaim.get(keyOf(claim))) queue.add(keyOf(pod));
       },

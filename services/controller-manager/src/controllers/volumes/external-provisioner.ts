@@ -26,10 +26,10 @@ export const externalLocalProvisioner: Controller = {
   eventSource: localProvisioner,
   workers: 1,
   start: (context, queue) => {
-    context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).handle({
+    context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).addHandlers({
       changed: (claim, _old, trace) => queue.add(`claim ${keyOf(claim)}`, trace),
     });
-    context.informer<PersistentVolume>(persistentVolumeKind).handle({
+    context.informer<PersistentVolume>(persistentVolumeKind).addHandlers({
       changed: (volume, _old, trace) => queue.add(`volume ${volume.metadata.name}`, trace),
     });
     context.informer<StorageClass>(storageClassKind);

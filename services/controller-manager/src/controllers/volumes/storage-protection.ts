@@ -35,7 +35,7 @@ export const claimProtection: Controller = {
     };
     context
       .informer<Pod>(podKind)
-      .handle({ changed: (pod) => isShutDown(pod) && enqueueReferenced(pod), deleted: enqueueReferenced });
+      .addHandlers({ changed: (pod) => isShutDown(pod) && enqueueReferenced(pod), deleted: enqueueReferenced });
     return protect<PersistentVolumeClaim>(context, queue, {
       kind: persistentVolumeClaimKind,
       finalizer: 'kubernetes.io/pvc-protection',
@@ -72,8 +72,8 @@ export const attributesClassProtection: Controller = {
     const enqueueReferenced = (user: PersistentVolumeClaim | PersistentVolume) => {
       for (const name of attributesClassesOf(user)) queue.add(name);
     };
-    claims.handle({ changed: (_claim, old) => old && enqueueReferenced(old), deleted: enqueueReferenced });
-    volumes.handle({ changed: (_volume, old) => old && enqueueReferenced(old), deleted: enqueueReferenced });
+    claims.addHandlers({ changed: (_claim, old) => old && enqueueReferenced(old), deleted: enqueueReferenced });
+    volumes.addHandlers({ changed: (_volume, old) => old && enqueueReferenced(old), deleted: enqueueReferenced });
     return protect(context, queue, {
       kind: attributesClassKind,
       finalizer: 'kubernetes.io/vac-protection',

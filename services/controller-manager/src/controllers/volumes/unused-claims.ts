@@ -38,11 +38,11 @@ export const unusedClaimController: Controller = {
     const revisit = (pod: Pod) => {
       for (const key of claimKeysOf(pod)) queue.add(key);
     };
-    pods.handle({
+    pods.addHandlers({
       changed: (pod, old) => (old === undefined || isFinished(pod)) && revisit(pod),
       deleted: revisit,
     });
-    claims.handle({ changed: (claim) => queue.add(keyOf(claim)) });
+    claims.addHandlers({ changed: (claim) => queue.add(keyOf(claim)) });
     return async (key, callContext) => {
       const claim = claims.get(key);
       if (claim === undefined || claim.metadata.deletionTimestamp !== undefined) return undefined;

@@ -34,14 +34,14 @@ export const volumeBinderController: Controller = {
     const enqueueVolumesOf = (claim: PersistentVolumeClaim) => {
       for (const { metadata } of volumesByClaim.get(keyOf(claim))) queue.add(`volume ${metadata.name}`);
     };
-    claims.handle({
+    claims.addHandlers({
       changed: (claim, _old, trace) => {
         queue.add(`claim ${keyOf(claim)}`, trace);
         enqueueVolumesOf(claim);
       },
       deleted: enqueueVolumesOf,
     });
-    volumes.handle({
+    volumes.addHandlers({
       changed: (volume, _old, trace) => {
         const { name } = volume.metadata;
         queue.add(`volume ${name}`, trace);
@@ -53,7 +53,7 @@ export const volumeBinderController: Controller = {
       },
       deleted: (volume) => queue.add(`claim ${claimKeyOf(volume)}`),
     });
-    context.informer<StorageClass>(storageClassKind).handle({
+    context.informer<StorageClass>(storageClassKind).addHandlers({
       changed: (storageClass) =>
         enqueueUnbound((claim) =>
           storageClassNameOf(claim) === undefined

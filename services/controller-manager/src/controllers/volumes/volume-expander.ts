@@ -9,7 +9,7 @@ import { keyOf } from '@kubelab/client';
 import type { Controller } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
 
-const external = {
+const waitingEvent = {
   type: 'Normal',
   reason: 'ExternalExpanding',
   message: 'waiting for an external controller to expand this PVC',
@@ -34,7 +34,7 @@ export const volumeExpander: Controller = {
   start: (context, queue) => {
     const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
     const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
-    claims.handle({
+    claims.addHandlers({
       changed: (claim, old, trace) => requestOf(claim) > requestOf(old) && queue.add(keyOf(claim), trace),
     });
     return async (key, { trace }) => {
@@ -42,7 +42,7 @@ export const volumeExpander: Controller = {
       const volume = volumes.get(claim?.spec?.volumeName ?? '');
       if (claim?.status?.phase !== 'Bound' || volume === undefined) return undefined;
       if (requestOf(claim) <= quantityValue(claim.status.capacity?.storage)) return undefined;
-      context.events.record(claim, { trace, ...(isLocallyProvisioned(volume) ? unsupportedEvent : external) });
+      context.events.record(claim, { trace, ...(isLocallyProvisioned(volume) ? unsupportedEvent : waitingEvent) });
       return undefined;
     };
   },

@@ -55,8 +55,8 @@ export function mismatchOf(
     return 'volumeAttributesClassName does not match';
   if ((spec?.volumeMode ?? 'Filesystem') !== (claimSpec.volumeMode ?? 'Filesystem'))
     return 'incompatible volumeMode';
-  const hasModes = (claimSpec.accessModes ?? []).every((mode) => spec?.accessModes?.includes(mode));
-  return hasModes ? undefined : 'incompatible accessMode';
+  const hasAccessModes = (claimSpec.accessModes ?? []).every((mode) => spec?.accessModes?.includes(mode));
+  return hasAccessModes ? undefined : 'incompatible accessMode';
 }
 
 /**
@@ -71,7 +71,7 @@ export function findVolume(
     (volume) => isReservedFor(volume, claim) && mismatchOf(volume, claim, { anyClass: true }) === undefined,
   );
   if (reserved !== undefined) return reserved;
-  const free = volumes.filter(
+  const matchingVolumes = volumes.filter(
     (volume) =>
       volume.spec?.claimRef === undefined &&
       mismatchOf(volume, claim) === undefined &&
@@ -79,7 +79,7 @@ export function findVolume(
   );
   const modes = ({ spec }: PersistentVolume) => spec?.accessModes?.length ?? 0;
   const size = ({ spec }: PersistentVolume) => quantityValue(spec?.capacity?.storage);
-  return free.sort(
+  return matchingVolumes.sort(
     (a, b) => modes(a) - modes(b) || size(a) - size(b) || (a.metadata.name < b.metadata.name ? -1 : 1),
   )[0];
 }

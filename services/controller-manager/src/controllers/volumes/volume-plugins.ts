@@ -23,7 +23,7 @@ export function hasExternalDeleter({ metadata, spec }: PersistentVolume): boolea
 }
 
 /** Returns why Kubernetes' built-in plugins do not delete a released volume, or undefined if they do. */
-export function deletionObstacle({ metadata, spec = {} }: PersistentVolume): string | undefined {
+export function deletionErrorOf({ metadata, spec = {} }: PersistentVolume): string | undefined {
   const path = spec.hostPath?.path;
   if (path !== undefined)
     return /\/tmp\/./.test(path)

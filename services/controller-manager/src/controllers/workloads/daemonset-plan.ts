@@ -87,7 +87,7 @@ export interface DaemonPlan {
 }
 
 /** `template` is a pod of the current revision, with its labels. */
-export function daemonSetState(
+export function buildDaemonSetState(
   set: DaemonSet,
   template: Pod,
   cluster: { readonly nodes: readonly Node[]; readonly pods: readonly Pod[] },
@@ -130,31 +130,31 @@ function targetOf({ spec }: Pod): string | undefined {
   return fields.find((field) => field.key === 'metadata.name')?.values?.[0];
 }
 
-function surgeMaxOf(set: DaemonSet, desired: number): number {
+function surgeMaxOf(set: DaemonSet, desiredCount: number): number {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type === 'OnDelete') return 0;
-  return resolvePercent(rollingUpdate?.maxSurge ?? 0, desired, Math.ceil);
+  return resolvePercent(rollingUpdate?.maxSurge ?? 0, desiredCount, Math.ceil);
 }
 
-/** Plans one pod per eligible node. `ended` are pods that must be deleted before they can be replaced. */
-export function planDaemons(daemons: DaemonSetState): DaemonPlan & { readonly ended: readonly Pod[] } {
-  const surges = surgeMaxOf(daemons.set, 1) > 0;
+/** Plans one pod per eligible node. `finishedPods` are pods that must be deleted before they can be replaced. */
+export function planDaemons(state: DaemonSetState): DaemonPlan & { readonly finishedPods: readonly Pod[] } {
+  const surges = surgeMaxOf(state.set, 1) > 0;
   const nodesNeedingPod: string[] = [];
-  const remove = [...daemons.stranded];
-  const ended: Pod[] = [];
-  for (const { name, shouldRun, mayStay, pods } of daemons.nodes) {
+  const remove = [...state.stranded];
+  const finishedPods: Pod[] = [];
+  for (const { name, shouldRun, mayStay, pods } of state.nodes) {
     const staying = pods.filter((pod) => !isTerminating(pod));
     if (!mayStay) {
       remove.push(...staying);
       continue;
     }
-    ended.push(...staying.filter(isFinished));
+    finishedPods.push(...staying.filter(isFinished));
     const activePods = staying.filter(isActive);
     // Without a surge, a terminating pod still occupies its node.
     if (shouldRun && (surges ? staying : pods).length === 0) nodesNeedingPod.push(name);
-    remove.push(...(surges ? surplusOfSurge(daemons, activePods) : activePods.slice(1)));
+    remove.push(...(surges ? surplusOfSurge(state, activePods) : activePods.slice(1)));
   }
-  return { nodesNeedingPod, remove, ended };
+  return { nodesNeedingPod, remove, finishedPods };
 }
 
 /**
@@ -162,17 +162,17 @@ export function planDaemons(daemons: DaemonSetState): DaemonPlan & { readonly en
  * that pod is available, the node also keeps its oldest outdated pod.
  */
 function surplusOfSurge({ isUpdated, isAvailable }: DaemonSetState, activePods: readonly Pod[]): Pod[] {
-  const fresh = activePods.find(isUpdated);
+  const updatedPod = activePods.find(isUpdated);
   const outdatedPod = activePods.find((pod) => !isUpdated(pod));
-  const isNeeded = (pod: Pod) => fresh === undefined || (isReady(pod) && !isAvailable(fresh));
-  return activePods.filter((pod) => pod !== fresh && !(pod === outdatedPod && isNeeded(pod)));
+  const isNeeded = (pod: Pod) => updatedPod === undefined || (isReady(pod) && !isAvailable(updatedPod));
+  return activePods.filter((pod) => pod !== updatedPod && !(pod === outdatedPod && isNeeded(pod)));
 }
 
 /** Plans the next steps of a rolling update. Call it if `planDaemons` leaves nothing to do. */
 export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonSetState): DaemonPlan {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type === 'OnDelete') return { nodesNeedingPod: [], remove: [] };
-  const desired = nodes.filter(({ shouldRun }) => shouldRun).length;
+  const desiredCount = nodes.filter(({ shouldRun }) => shouldRun).length;
   const nodeStates = nodes.map((node) => ({ ...node, pods: node.pods.filter(isActive) }));
   const hasAvailablePod = ({ pods }: DaemonNode) => pods.some(isAvailable);
   const availableCount = nodeStates.filter(hasAvailablePod).length;
@@ -182,18 +182,18 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
     ...candidates.filter((node) => !hasAvailablePod(node)),
     ...candidates.filter(hasAvailablePod).slice(0, Math.max(0, room)),
   ];
-  const surgeMax = surgeMaxOf(set, desired);
+  const surgeMax = surgeMaxOf(set, desiredCount);
   if (surgeMax === 0) {
-    const limit = resolvePercent(rollingUpdate?.maxUnavailable ?? 1, desired, Math.ceil);
-    const room = Math.max(limit, Math.min(1, desired)) - (nodeStates.length - availableCount);
+    const limit = resolvePercent(rollingUpdate?.maxUnavailable ?? 1, desiredCount, Math.ceil);
+    const room = Math.max(limit, Math.min(1, desiredCount)) - (nodeStates.length - availableCount);
     return { nodesNeedingPod: [], remove: chooseNodes(outdated, room).flatMap(({ pods }) => pods) };
   }
   const surging = nodeStates.filter(({ pods }) => pods.length > 1).length;
-  const eligible = outdated.filter(({ shouldRun }) => shouldRun);
+  const eligibleNodes = outdated.filter(({ shouldRun }) => shouldRun);
   const misplaced = outdated.filter(({ shouldRun }) => !shouldRun);
   return {
-    nodesNeedingPod: chooseNodes(eligible, surgeMax - surging).map(({ name }) => name),
-    remove: chooseNodes(misplaced, availableCount - desired).flatMap(({ pods }) => pods),
+    nodesNeedingPod: chooseNodes(eligibleNodes, surgeMax - surging).map(({ name }) => name),
+    remove: chooseNodes(misplaced, availableCount - desiredCount).flatMap(({ pods }) => pods),
   };
 }
 
@@ -202,17 +202,17 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
  * Kubernetes, pods that were created in the same second are ordered by name, so a surge pod may be chosen.
  */
 export function countDaemons({ nodes, isUpdated, isAvailable }: DaemonSetState): DaemonSetStatus {
-  const desired = nodes.filter(({ shouldRun }) => shouldRun);
+  const desiredNodes = nodes.filter(({ shouldRun }) => shouldRun);
   const order = (a: Pod, b: Pod) => Number(!a.spec?.nodeName) - Number(!b.spec?.nodeName) || byAge(a, b);
-  const oldest = desired.flatMap(({ pods }) => pods.toSorted(order)[0] ?? []);
+  const oldest = desiredNodes.flatMap(({ pods }) => pods.toSorted(order)[0] ?? []);
   const numberAvailable = oldest.filter(isAvailable).length;
   return {
-    desiredNumberScheduled: desired.length,
+    desiredNumberScheduled: desiredNodes.length,
     currentNumberScheduled: oldest.length,
-    numberMisscheduled: nodes.length - desired.length,
+    numberMisscheduled: nodes.length - desiredNodes.length,
     numberReady: oldest.filter(isReady).length,
     updatedNumberScheduled: oldest.filter(isUpdated).length,
     numberAvailable,
-    numberUnavailable: desired.length - numberAvailable,
+    numberUnavailable: desiredNodes.length - numberAvailable,
   };
 }

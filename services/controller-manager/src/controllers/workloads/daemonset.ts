@@ -11,8 +11,8 @@ import {
 import { type CallContext, type EventInput, keyOf, type WorkQueue } from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
 import { Expectations } from '../../common/expectations.js';
-import { followOwned, type OwnerType } from '../../common/follow-owned.js';
-import { followPods } from '../../common/follow-pods.js';
+import { watchOwned, type OwnerType } from '../../common/follow-owned.js';
+import { watchOwnedPods } from '../../common/follow-pods.js';
 import { burstMax, createPod, deletePods, podFromTemplate, slowStart } from '../../common/pod-control.js';
 import { hashOf, revisionHashLabel, syncRevisions, truncateHistory } from '../../common/revisions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
@@ -22,7 +22,7 @@ import {
   countDaemons,
   type DaemonPlan,
   type DaemonSetState,
-  daemonSetState,
+  buildDaemonSetState,
   generationLabel,
   pinToNode,
   planDaemons,
@@ -43,20 +43,20 @@ export const daemonSetController: Controller = {
   start: (context, queue) => {
     const sets = context.informer<DaemonSet>(daemonSetKind);
     const expectations = new Expectations();
-    sets.handle({
+    sets.addHandlers({
       changed: (set, _old, trace) => queue.add(keyOf(set), trace),
       deleted: (set) => queue.add(keyOf(set)),
     });
     const enqueueAll = () => {
       for (const set of sets.list()) queue.add(keyOf(set));
     };
-    context.informer<Node>(nodeKind).handle({
+    context.informer<Node>(nodeKind).addHandlers({
       changed: (node, old) => (old === undefined || affectsDaemonSets(node, old)) && enqueueAll(),
       deleted: enqueueAll,
     });
     const owners: OwnerType<DaemonSet> = { kind: daemonSetKind, selectorOf: ({ spec }) => spec?.selector };
-    followPods(context, owners, queue, expectations);
-    followOwned(context, owners, controllerRevisionKind, queue);
+    watchOwnedPods(context, owners, queue, expectations);
+    watchOwned(context, owners, controllerRevisionKind, queue);
     const controller = new DaemonManager(context, queue, expectations);
     return (key, callContext) => controller.reconcile(key, callContext);
   },
@@ -106,11 +106,11 @@ class DaemonManager {
     const template = templatePod(set, hashOf(update));
     const nodes = context.informer<Node>(nodeKind).list();
     const nowMs = context.world.clock.nowMs();
-    const daemons = daemonSetState(set, template, { nodes, pods }, nowMs);
-    const failure = settled ? await this.#manage(key, daemons, template, callContext) : undefined;
+    const state = buildDaemonSetState(set, template, { nodes, pods }, nowMs);
+    const failure = settled ? await this.#manage(key, state, template, callContext) : undefined;
     const status = {
       ...set.status,
-      ...countDaemons(daemons),
+      ...countDaemons(state),
       ...(settled ? { observedGeneration: set.metadata.generation ?? 0 } : {}),
       ...(collisionCount === 0 ? {} : { collisionCount }),
     };
@@ -126,26 +126,26 @@ class DaemonManager {
     return undefined;
   }
 
-  #plan(key: string, daemons: DaemonSetState, callContext: CallContext): DaemonPlan {
-    const { nodesNeedingPod, remove, ended } = planDaemons(daemons);
-    const due = ended.filter(
-      (pod) => pod.status?.phase !== 'Failed' || !this.#isBackingOff(key, daemons.set, pod),
+  #plan(key: string, state: DaemonSetState, callContext: CallContext): DaemonPlan {
+    const { nodesNeedingPod, remove, finishedPods } = planDaemons(state);
+    const finishedPodsToDelete = finishedPods.filter(
+      (pod) => pod.status?.phase !== 'Failed' || !this.#isBackingOff(key, state.set, pod),
     );
-    for (const pod of due)
-      this.#context.events.record(daemons.set, { trace: callContext.trace, ...finishedEvent(pod) });
-    if (nodesNeedingPod.length + remove.length + due.length === 0) return planDaemonUpdate(daemons);
-    return { nodesNeedingPod, remove: [...remove, ...due] };
+    for (const pod of finishedPodsToDelete)
+      this.#context.events.record(state.set, { trace: callContext.trace, ...buildFinishedPodEvent(pod) });
+    if (nodesNeedingPod.length + remove.length + finishedPodsToDelete.length === 0) return planDaemonUpdate(state);
+    return { nodesNeedingPod, remove: [...remove, ...finishedPodsToDelete] };
   }
 
   async #manage(
     key: string,
-    daemons: DaemonSetState,
+    state: DaemonSetState,
     template: Pod,
     callContext: CallContext,
   ): Promise<Error | undefined> {
     const context = this.#context;
-    const { set } = daemons;
-    const plan = this.#plan(key, daemons, callContext);
+    const { set } = state;
+    const plan = this.#plan(key, state, callContext);
     const toDelete = plan.remove.slice(0, burstMax);
     const create = plan.nodesNeedingPod.slice(0, burstMax);
     if (toDelete.length + create.length === 0) return undefined;
@@ -158,7 +158,7 @@ class DaemonManager {
       () => this.#expectations.creationObserved(key),
     );
     const notDeleted = await deletePods(context, set, toDelete, callContext, (uid) =>
-      this.#expectations.deleted(key, uid),
+      this.#expectations.deletionObserved(key, uid),
     );
     return failure ?? notDeleted;
   }
@@ -202,7 +202,7 @@ function templatePod(set: DaemonSet, hash: string): Pod {
   return { ...pod, metadata: { ...pod.metadata, labels } };
 }
 
-function finishedEvent(pod: Pod): EventInput {
+function buildFinishedPodEvent(pod: Pod): EventInput {
   const subject = `daemon pod ${keyOf(pod)} on node ${pod.spec?.nodeName}`;
   return pod.status?.phase === 'Failed'
     ? { type: 'Warning', reason: 'FailedDaemonPod', message: `Found failed ${subject}, will try to kill it` }

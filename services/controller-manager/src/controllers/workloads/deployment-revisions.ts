@@ -9,7 +9,7 @@ import {
 import { byAge } from '../../common/age.js';
 import { isSameTemplate } from '../../common/templates.js';
 import { controllerReference } from '../../owners.js';
-import { desiredAnnotation, maxAnnotation, sizeAnnotations } from './deployment-limits.js';
+import { desiredReplicasAnnotation, maxAnnotation, sizeAnnotations } from './deployment-limits.js';
 import { nextSize } from './deployment-rollout.js';
 
 const revisionAnnotation = 'deployment.kubernetes.io/revision';
@@ -23,7 +23,7 @@ const nameLengthMax = 253;
 const notCopied = new Set([
   revisionAnnotation,
   historyAnnotation,
-  desiredAnnotation,
+  desiredReplicasAnnotation,
   maxAnnotation,
   rollbackAnnotation,
   'kubectl.kubernetes.io/last-applied-configuration',
@@ -82,8 +82,8 @@ export function missingAnnotations(
   annotationsToAdd[revisionAnnotation] = String(nextRevision);
   if (currentRevision === 0n) return annotationsToAdd;
   const history = currentAnnotations[historyAnnotation] ? `${currentAnnotations[historyAnnotation]},${currentRevision}` : String(currentRevision);
-  const excess = history.length - historyLengthMax;
-  annotationsToAdd[historyAnnotation] = excess > 0 ? history.slice(history.indexOf(',', excess - 1) + 1) : history;
+  const excessLength = history.length - historyLengthMax;
+  annotationsToAdd[historyAnnotation] = excessLength > 0 ? history.slice(history.indexOf(',', excessLength - 1) + 1) : history;
   return annotationsToAdd;
 }
 

@@ -1,6 +1,6 @@
 import type { Deployment, ReplicaSet } from '@kubelab/api';
 import { byAge } from '../../common/age.js';
-import { desiredAnnotation, maxAnnotation, maxUnavailableOf, surgeOf } from './deployment-limits.js';
+import { desiredReplicasAnnotation, maxAnnotation, maxUnavailableOf, surgeOf } from './deployment-limits.js';
 
 export interface ScaleStep {
   readonly set: ReplicaSet;
@@ -32,8 +32,8 @@ export function planRollout(
 
 /** Returns the size to which the current set may grow. */
 export function nextSize(deployment: Deployment, size: number, oldSets: readonly ReplicaSet[]): number {
-  const desired = deployment.spec?.replicas ?? 1;
-  return Math.min(desired, Math.max(size, desired + surgeOf(deployment) - total(oldSets)));
+  const desiredReplicas = deployment.spec?.replicas ?? 1;
+  return Math.min(desiredReplicas, Math.max(size, desiredReplicas + surgeOf(deployment) - total(oldSets)));
 }
 
 /** Shrinks old sets as far as availability allows, starting with pods that are not available anyway. */
@@ -64,7 +64,7 @@ function scaleDown(deployment: Deployment, currentSet: ReplicaSet, oldSets: read
 export function isScaling(deployment: Deployment, sets: readonly ReplicaSet[]): boolean {
   const desiredText = String(deployment.spec?.replicas ?? 1);
   return sets.some(
-    (set) => sizeOf(set) > 0 && (set.metadata.annotations?.[desiredAnnotation] ?? desiredText) !== desiredText,
+    (set) => sizeOf(set) > 0 && (set.metadata.annotations?.[desiredReplicasAnnotation] ?? desiredText) !== desiredText,
   );
 }
 
@@ -78,19 +78,19 @@ export function scaleProportionally(
   sets: readonly ReplicaSet[],
   currentSet: ReplicaSet | undefined,
 ): ScaleStep[] {
-  const desired = deployment.spec?.replicas ?? 1;
+  const desiredReplicas = deployment.spec?.replicas ?? 1;
   const used = sets.filter((set) => sizeOf(set) > 0);
   if (used.length <= 1) {
     const set = used[0] ?? currentSet ?? [...sets].sort(byAge).at(-1);
-    if (set === undefined || (sizeOf(set) === desired && !isScaling(deployment, used))) return [];
-    return [{ set, replicas: desired }];
+    if (set === undefined || (sizeOf(set) === desiredReplicas && !isScaling(deployment, used))) return [];
+    return [{ set, replicas: desiredReplicas }];
   }
   if (currentSet !== undefined && isSaturated(deployment, currentSet))
     return used
       .filter((set) => set.metadata.uid !== currentSet.metadata.uid)
       .map((set) => ({ set, replicas: 0 }));
   if (deployment.spec?.strategy?.type === 'Recreate') return [];
-  const allowedTotal = desired > 0 ? desired + surgeOf(deployment) : 0;
+  const allowedTotal = desiredReplicas > 0 ? desiredReplicas + surgeOf(deployment) : 0;
   const totalDelta = allowedTotal - total(used);
   // When growing, prefer larger, then newer sets. When shrinking, prefer larger, then older ones.
   const tie = totalDelta > 0 ? (a: ReplicaSet, b: ReplicaSet) => byAge(b, a) : byAge;
@@ -109,9 +109,9 @@ export function scaleProportionally(
 
 /** Returns whether the new set was last sized for the desired replicas, and has that many available pods. */
 function isSaturated(deployment: Deployment, currentSet: ReplicaSet): boolean {
-  const desired = deployment.spec?.replicas ?? 1;
-  const annotatedReplicas = Number(currentSet.metadata.annotations?.[desiredAnnotation] ?? Number.NaN);
-  return sizeOf(currentSet) === desired && annotatedReplicas === desired && availableCountOf(currentSet) === desired;
+  const desiredReplicas = deployment.spec?.replicas ?? 1;
+  const annotatedReplicas = Number(currentSet.metadata.annotations?.[desiredReplicasAnnotation] ?? Number.NaN);
+  return sizeOf(currentSet) === desiredReplicas && annotatedReplicas === desiredReplicas && availableCountOf(currentSet) === desiredReplicas;
 }
 
 /**
@@ -119,14 +119,14 @@ function isSaturated(deployment: Deployment, currentSet: ReplicaSet): boolean {
  * its previous part of the total.
  */
 function proportion(deployment: Deployment, set: ReplicaSet, totalDelta: number, assignedDelta: number): number {
-  const desired = deployment.spec?.replicas ?? 1;
+  const desiredReplicas = deployment.spec?.replicas ?? 1;
   const previousMax = Number(set.metadata.annotations?.[maxAnnotation] ?? 0) || (deployment.status?.replicas ?? 0);
   const share =
-    desired === 0
+    desiredReplicas === 0
       ? -sizeOf(set)
       : previousMax === 0
         ? 0
-        : Math.round((sizeOf(set) * (desired + surgeOf(deployment))) / previousMax) - sizeOf(set);
+        : Math.round((sizeOf(set) * (desiredReplicas + surgeOf(deployment))) / previousMax) - sizeOf(set);
   const remainingDelta = totalDelta - assignedDelta;
   return totalDelta > 0 ? Math.min(share, remainingDelta) : Math.max(share, remainingDelta);
 }

@@ -133,12 +133,12 @@ export async function pruneOldReplicaSets(
 ): Promise<void> {
   const limit = deployment.spec?.revisionHistoryLimit ?? 10;
   const remaining = old.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  const excess = remaining
+  const excessSets = remaining
     .sort(byRevision)
     .slice(0, Math.max(0, remaining.length - limit))
     .filter((set) => (set.spec?.replicas ?? 0) === 0 && (set.status?.replicas ?? 0) === 0)
     .filter(({ metadata, status }) => (metadata.generation ?? 0) <= (status?.observedGeneration ?? 0));
-  for (const { metadata } of excess) {
+  for (const { metadata } of excessSets) {
     const target = { namespace: metadata.namespace, name: metadata.name };
     const options = { preconditions: { uid: metadata.uid } };
     await ignoringNotFound(context.client.for(replicaSetKind).delete(target, options, callContext));

@@ -74,11 +74,11 @@ function ensureCondition(
 }
 
 /** Sets the condition Progressing. */
-export function withProgress(deployment: Deployment, finding: ConditionState, nowMs: number): Deployment {
+export function withProgress(deployment: Deployment, state: ConditionState, nowMs: number): Deployment {
   if (!hasDeadline(deployment)) return deployment;
   return {
     ...deployment,
-    status: ensureCondition(deployment.status ?? {}, { type: progressing, ...finding }, nowMs),
+    status: ensureCondition(deployment.status ?? {}, { type: progressing, ...state }, nowMs),
   };
 }
 
@@ -149,31 +149,31 @@ function updateProgressing(
   )
     return newStatus;
   const { kind, metadata } = current ?? deployment;
-  const finding = (status: string, reason: string, text: string) => ({
+  const progressCondition = (status: string, reason: string, text: string) => ({
     type: progressing,
     status,
     reason,
     message: `${kind} "${metadata.name}" ${text}.`,
   });
   if (isComplete(deployment, newStatus))
-    return ensureCondition(newStatus, finding('True', completedReason, 'has successfully progressed'), nowMs);
+    return ensureCondition(newStatus, progressCondition('True', completedReason, 'has successfully progressed'), nowMs);
   if (hasProgressed(deployment.status ?? {}, newStatus))
-    return renewCondition(newStatus, finding('True', 'ReplicaSetUpdated', 'is progressing'), nowMs);
-  if ((deadlineInMs(deployment, nowMs) ?? 0) < 0)
-    return ensureCondition(newStatus, finding('False', timedOut, 'has timed out progressing'), nowMs);
+    return renewCondition(newStatus, progressCondition('True', 'ReplicaSetUpdated', 'is progressing'), nowMs);
+  if ((msUntilDeadline(deployment, nowMs) ?? 0) < 0)
+    return ensureCondition(newStatus, progressCondition('False', timedOut, 'has timed out progressing'), nowMs);
   return newStatus;
 }
 
 function hasProgressed(oldStatus: DeploymentStatus, newStatus: DeploymentStatus): boolean {
   const outdated = ({ replicas = 0, updatedReplicas = 0 }: DeploymentStatus) => replicas - updatedReplicas;
-  const growing = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
+  const progressFields = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
   return (
-    outdated(newStatus) < outdated(oldStatus) || growing.some((field) => (newStatus[field] ?? 0) > (oldStatus[field] ?? 0))
+    outdated(newStatus) < outdated(oldStatus) || progressFields.some((field) => (newStatus[field] ?? 0) > (oldStatus[field] ?? 0))
   );
 }
 
 /** Returns the time until the rollout counts as stuck, or undefined if no deadline is running. */
-export function deadlineInMs({ spec, status }: Deployment, nowMs: number): number | undefined {
+export function msUntilDeadline({ spec, status }: Deployment, nowMs: number): number | undefined {
   const { reason, lastUpdateTime } = findCondition(status, progressing) ?? {};
   if (lastUpdateTime === undefined || reason === completedReason || reason === timedOut) return undefined;
   return Date.parse(lastUpdateTime) + (spec?.progressDeadlineSeconds ?? 600) * 1000 - nowMs;

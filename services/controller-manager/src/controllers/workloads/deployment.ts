@@ -9,7 +9,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, keyOf, type ReconcileResult } from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
-import { followOwned } from '../../common/follow-owned.js';
+import { watchOwned } from '../../common/follow-owned.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerOf, isOwnedBy } from '../../owners.js';
 import { isFinished } from '../../pods.js';
@@ -19,7 +19,7 @@ import { isScaling, planRollout, scaleProportionally } from './deployment-rollou
 import { pruneOldReplicaSets, createReplicaSet, scale, syncCurrentSet } from './deployment-sets.js';
 import {
   statusWithCounts,
-  deadlineInMs,
+  msUntilDeadline,
   isComplete,
   rolloutStatus,
   type DeploymentReplicaSets,
@@ -34,15 +34,15 @@ export const deploymentController: Controller = {
   start: (context, queue) => {
     const deployments = context.informer<Deployment>(deploymentKind);
     const sets = context.informer<ReplicaSet>(replicaSetKind);
-    deployments.handle({ changed: (deployment, _old, trace) => queue.add(keyOf(deployment), trace) });
-    followOwned<Deployment>(
+    deployments.addHandlers({ changed: (deployment, _old, trace) => queue.add(keyOf(deployment), trace) });
+    watchOwned<Deployment>(
       context,
       { kind: deploymentKind, selectorOf: ({ spec }) => spec?.selector },
       replicaSetKind,
       queue,
     );
     // The strategy Recreate waits until the last old pod has disappeared.
-    context.informer<Pod>(podKind).handle({
+    context.informer<Pod>(podKind).addHandlers({
       deleted: (pod, trace) => {
         const { namespace } = pod.metadata;
         const set = sets.get(`${namespace}/${controllerOf(pod)?.name}`);
@@ -85,7 +85,7 @@ async function reconcile(
   // does not increase the generation.
   if (next.metadata !== stored.metadata || !sameStatus(deploymentKind, next.status, stored.status))
     await context.client.for<Deployment>(deploymentKind).updateStatus(next, callContext);
-  const remainingMs = mayRoll ? deadlineInMs(next, nowMs) : undefined;
+  const remainingMs = mayRoll ? msUntilDeadline(next, nowMs) : undefined;
   return remainingMs === undefined ? undefined : { requeueAfterMs: Math.max(0, remainingMs) + 1_000 };
 }
 

@@ -15,9 +15,9 @@ import {
 import { type CallContext, isNamespaceTerminating, keyOf, type WorkQueue } from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
-import { deletionOrder } from '../../common/deletion-order.js';
+import { sortForDeletion } from '../../common/deletion-order.js';
 import { Expectations } from '../../common/expectations.js';
-import { followPods } from '../../common/follow-pods.js';
+import { watchOwnedPods } from '../../common/follow-pods.js';
 import { burstMax, createPod, deletePods, podFromTemplate, slowStart } from '../../common/pod-control.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerOf } from '../../owners.js';
@@ -40,7 +40,7 @@ interface ReplicaKind<T extends Replicated> {
  * Ranks pods for a scale-down: first by the pod-deletion-cost annotation, then preferring nodes that run more
  * related pods.
  */
-function deletionCosts(related: readonly Pod[]): (pod: Pod) => number[] {
+function createDeletionCosts(related: readonly Pod[]): (pod: Pod) => number[] {
   const podsPerNode = new Map<string | undefined, number>();
   for (const { spec } of related) podsPerNode.set(spec?.nodeName, (podsPerNode.get(spec?.nodeName) ?? 0) + 1);
   return ({ metadata, spec }) => [
@@ -80,11 +80,11 @@ class ReplicaManager<T extends Replicated> {
   watch(): void {
     const queue = this.#queue;
     const expectations = this.#expectations;
-    this.#context.informer<T>(this.#replicated.kind).handle({
+    this.#context.informer<T>(this.#replicated.kind).addHandlers({
       changed: (set, _old, trace) => queue.add(keyOf(set), trace),
       deleted: (set) => expectations.forget(keyOf(set)),
     });
-    followPods(this.#context, this.#replicated, queue, expectations);
+    watchOwnedPods(this.#context, this.#replicated, queue, expectations);
   }
 
   async reconcile(key: string, callContext: CallContext): Promise<undefined> {
@@ -134,23 +134,23 @@ class ReplicaManager<T extends Replicated> {
     const context = this.#context;
     const expectations = this.#expectations;
     const { kind } = this.#replicated;
-    const diff = activePods.length - (set.spec?.replicas ?? 1);
+    const surplusCount = activePods.length - (set.spec?.replicas ?? 1);
     const nowMs = context.world.clock.monotonicMs();
-    if (diff === 0) return undefined;
-    if (diff < 0) {
-      const count = Math.min(-diff, burstMax);
+    if (surplusCount === 0) return undefined;
+    if (surplusCount < 0) {
+      const count = Math.min(-surplusCount, burstMax);
       expectations.expect(key, count, [], nowMs);
       const pods = Array.from({ length: count }, () => podFromTemplate(set, kind, set.spec?.template));
       const create = (pod: Pod, podCall: CallContext) => createPod(context, set, pod, podCall);
       return slowStart(pods, callContext, create, () => expectations.creationObserved(key));
     }
-    const toDelete = deletionOrder(activePods, deletionCosts(this.#related(set))).slice(
+    const toDelete = sortForDeletion(activePods, createDeletionCosts(this.#related(set))).slice(
       0,
-      Math.min(diff, burstMax),
+      Math.min(surplusCount, burstMax),
     );
     const uids = toDelete.map((pod) => pod.metadata.uid ?? '');
     expectations.expect(key, 0, uids, nowMs);
-    return await deletePods(context, set, toDelete, callContext, (uid) => expectations.deleted(key, uid));
+    return await deletePods(context, set, toDelete, callContext, (uid) => expectations.deletionObserved(key, uid));
   }
 
   /**

@@ -18,7 +18,7 @@ export function claimNameFor(set: StatefulSet, template: PersistentVolumeClaim, 
   return `${template.metadata.name}-${set.metadata.name}-${ordinal}`;
 }
 
-function existingClaims(
+function findClaims(
   context: ControllerContext,
   set: StatefulSet,
   ordinal: number,
@@ -35,7 +35,7 @@ function existingClaims(
  */
 export function hasStaleClaim(context: ControllerContext, set: StatefulSet, ordinal: number): boolean {
   if (set.spec?.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false;
-  return existingClaims(context, set, ordinal)
+  return findClaims(context, set, ordinal)
     .flatMap(({ metadata }) => metadata.ownerReferences ?? [])
     .some(({ kind, name }) => kind === 'Pod' && name === `${set.metadata.name}-${ordinal}`);
 }
@@ -123,7 +123,7 @@ export async function syncClaimOwners(
 ): Promise<boolean> {
   const { namespace, uid: setUid } = set.metadata;
   let isChanged = false;
-  for (const claim of existingClaims(context, set, ordinal)) {
+  for (const claim of findClaims(context, set, ordinal)) {
     const currentOwners = claim.metadata.ownerReferences ?? [];
     const managed = currentOwners.filter(
       (reference) =>

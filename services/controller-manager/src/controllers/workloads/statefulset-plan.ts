@@ -75,7 +75,7 @@ export function planStatefulSet(
     else if (isAvailable(set, pod, nowMs)) continue;
     if (ordered) return steps;
   }
-  const firstUnhealthy = [...layout.slots, ...[...layout.condemnedSlots].reverse()].find(
+  const firstUnhealthyPod = [...layout.slots, ...[...layout.condemnedSlots].reverse()].find(
     ({ pod }) => pod !== undefined && !isAvailable(set, pod, nowMs),
   )?.pod;
   for (const { pod } of layout.condemnedSlots) {
@@ -84,7 +84,7 @@ export function planStatefulSet(
       continue;
     }
     // Deleting another pod while one is unhealthy would make two unavailable at the same time.
-    if (ordered && !isAvailable(set, pod, nowMs) && pod !== firstUnhealthy) return steps;
+    if (ordered && !isAvailable(set, pod, nowMs) && pod !== firstUnhealthyPod) return steps;
     steps.push({ do: 'delete', pod });
     if (ordered) return steps;
   }

@@ -11,7 +11,7 @@ import {
 import { type CallContext, keyOf, type ReconcileResult, type WorkQueue } from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
 import { Expectations } from '../../common/expectations.js';
-import { followPods } from '../../common/follow-pods.js';
+import { watchOwnedPods } from '../../common/follow-pods.js';
 import { revisionHashLabel, syncRevisions, templateOf, truncateHistory } from '../../common/revisions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } from '../../kinds.js';
@@ -38,7 +38,7 @@ export const statefulSetController: Controller = {
   start: (context, queue) => {
     const sets = context.informer<StatefulSet>(statefulSetKind);
     context.informer<ControllerRevision>(controllerRevisionKind);
-    context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).handle({
+    context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).addHandlers({
       // A pod may be waiting for the deletion of its former claim.
       deleted: ({ metadata }, trace) => {
         for (const set of sets.inNamespace(metadata.namespace))
@@ -46,11 +46,11 @@ export const statefulSetController: Controller = {
       },
     });
     const expectations = new Expectations();
-    sets.handle({
+    sets.addHandlers({
       changed: (set, _old, trace) => queue.add(keyOf(set), trace),
       deleted: (set) => expectations.forget(keyOf(set)),
     });
-    followPods<StatefulSet>(
+    watchOwnedPods<StatefulSet>(
       context,
       { kind: statefulSetKind, selectorOf: ({ spec }) => spec?.selector },
       queue,

@@ -61,19 +61,19 @@ function IncidentReport(props: {
   const showAll = query.has('all');
   const selectedStep = Number(query.get('step'));
   useEffect(() => document.getElementById(`step-${selectedStep}`)?.scrollIntoView({ block: 'nearest' }), [selectedStep]);
-  const folded = timelineRows(incident, { all: false });
+  const collapsedRows = timelineRows(incident, { all: false });
   const stepLink = (stepNumber: number) => `${link('/incidents', routeId)}?${showAll ? 'all=1&' : ''}step=${stepNumber}`;
-  const rows = showAll ? timelineRows(incident, { all: showAll }) : folded;
+  const rows = showAll ? timelineRows(incident, { all: showAll }) : collapsedRows;
   return (
     <article class="story incident">
       <div class="view-head">
-        {elementsOf(headingMarkup(incident))}
+        {renderMarkup(headingMarkup(incident))}
         <span class="spacer" />
         <nav class="incident-actions" aria-label="About this incident">
           <a class="button button-quiet" href="#/incidents">
             All incidents
           </a>
-          {folded.length === incident.steps.length ? null : (
+          {collapsedRows.length === incident.steps.length ? null : (
             <button type="button" class="button" onClick={() => setQuery({ all: showAll ? undefined : '1' })}>
               {showAll ? 'Collapse repeated steps' : `Show all ${incident.steps.length} steps`}
             </button>
@@ -84,13 +84,13 @@ function IncidentReport(props: {
           <a class="button" href={viewLink('/usage', paddedPeriod(incident))}>
             Usage
           </a>
-          <button type="button" class="button button-primary" onClick={() => download(incident, showAll)}>
+          <button type="button" class="button button-primary" onClick={() => downloadIncident(incident, showAll)}>
             Save as HTML
           </button>
         </nav>
       </div>
       {children}
-      {elementsOf(
+      {renderMarkup(
         incidentMarkup(incident, rows, {
           step: stepLink,
           selectedStep,
@@ -129,13 +129,13 @@ function viewLink(path: string, query: Readonly<Record<string, string | number>>
   return `${link(path)}?${new URLSearchParams(pairs)}`;
 }
 
-function elementsOf(markup: Markup): ComponentChild {
+function renderMarkup(markup: Markup): ComponentChild {
   return typeof markup === 'string'
     ? markup
-    : h(markup.tag, markup.attributes, ...markup.children.map(elementsOf));
+    : h(markup.tag, markup.attributes, ...markup.children.map(renderMarkup));
 }
 
-function download(incident: Incident, showAll: boolean): void {
+function downloadIncident(incident: Incident, showAll: boolean): void {
   const anchor = document.createElement('a');
   anchor.href = URL.createObjectURL(new Blob([renderIncidentHtml(incident, { all: showAll })], { type: 'text/html' }));
   anchor.download = `incident-${incident.id}.html`;

@@ -24,7 +24,7 @@ export function Catalog(props: {
   );
 }
 
-export interface Entry {
+export interface CatalogEntry {
   readonly href: string;
   readonly title: string;
   readonly text: ComponentChildren;
@@ -32,16 +32,16 @@ export interface Entry {
   readonly badges?: ComponentChildren;
 }
 
-export function Entries(props: {
-  readonly entries: readonly Entry[];
+export function CatalogEntries(props: {
+  readonly entries: readonly CatalogEntry[];
   /** The label of a completed entry, such as "read" or "solved". */
   readonly doneLabel: string;
-  readonly forget: () => void;
+  readonly onReset: () => void;
 }) {
   const { entries, doneLabel } = props;
   const doneCount = entries.filter(({ isDone }) => isDone).length;
-  const forget = () => {
-    if (confirm('Reset your progress in this list?')) props.forget();
+  const confirmReset = () => {
+    if (confirm('Reset your progress in this list?')) props.onReset();
   };
   return (
     <>
@@ -51,7 +51,7 @@ export function Entries(props: {
           {doneCount} of {entries.length} {doneLabel}
         </span>
         {doneCount === 0 ? null : (
-          <button type="button" class="button button-quiet button-small" onClick={forget}>
+          <button type="button" class="button button-quiet button-small" onClick={confirmReset}>
             Reset progress
           </button>
         )}

@@ -1,5 +1,5 @@
 import { useEffect } from 'preact/hooks';
-import { go, link } from '../router.js';
+import { navigate, link } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { chapters, courseTexts } from './chapters.js';
 import { LinkedChapters, Markdown } from './markdown.js';
@@ -21,16 +21,16 @@ export default function ChapterGuide() {
   }, [name, isLast]);
   if (chapter === undefined || section === undefined) return <Notice title="The course has no such page" />;
   const chapterIndex = chapters.indexOf(chapter);
-  const [previous, following] = chapterIndex < 0 ? [] : [chapters[chapterIndex - 1], chapters[chapterIndex + 1]];
+  const [previous, nextChapter] = chapterIndex < 0 ? [] : [chapters[chapterIndex - 1], chapters[chapterIndex + 1]];
   const show =
     (chapterName: string | undefined, pageNumber = 1) =>
     () =>
-      chapterName === undefined ? go('#/course') : turnTo(link('/course', chapterName, String(pageNumber)));
-  const foot = (
+      chapterName === undefined ? navigate('#/course') : turnTo(link('/course', chapterName, String(pageNumber)));
+  const footer = (
     <Pager
       onBack={page > 1 ? show(name, page - 1) : show(previous?.name, previous?.sections.length)}
-      onNext={isLast ? show(following?.name) : show(name, page + 1)}
-      nextLabel={!isLast ? 'Next' : following === undefined ? 'All chapters' : 'Next chapter'}
+      onNext={isLast ? show(nextChapter?.name) : show(name, page + 1)}
+      nextLabel={!isLast ? 'Next' : nextChapter === undefined ? 'All chapters' : 'Next chapter'}
     >
       <PageIndicator page={page} pages={chapter.sections.length} />
     </Pager>
@@ -41,7 +41,7 @@ export default function ChapterGuide() {
       overline={page > 1 ? chapter.title : undefined}
       title={section.title}
       page={page}
-      foot={foot}
+      footer={footer}
     >
       <LinkedChapters.Provider value={(linked) => courseTexts.get(linked || name)}>
         <Markdown tokens={section.blocks} />

@@ -1,5 +1,5 @@
 import { link } from '../router.js';
-import { Catalog, Entries, type Entry } from './catalog.js';
+import { Catalog, CatalogEntries, type CatalogEntry } from './catalog.js';
 import { chapters } from './chapters.js';
 import { type Chapter, plainText } from './model/chapter.js';
 import { isCompleted, resetProgress } from './progress.js';
@@ -14,12 +14,12 @@ export default function CourseView() {
         <a href="#/course/README">How the course works</a> · <a href="#/course/glossary">Glossary</a> ·{' '}
         <a href="#/course/teachers">For teachers</a>
       </p>
-      <Entries entries={chapters.map(entryOf)} doneLabel="read" forget={() => resetProgress('chapter')} />
+      <CatalogEntries entries={chapters.map(toCatalogEntry)} doneLabel="read" onReset={() => resetProgress('chapter')} />
     </Catalog>
   );
 }
 
-function entryOf({ name, title, sections }: Chapter): Entry {
+function toCatalogEntry({ name, title, sections }: Chapter): CatalogEntry {
   const text = plainText(sections[0]?.blocks.filter(({ type }) => type === 'paragraph').slice(0, 1) ?? []);
   return { href: link('/course', name), title, text, isDone: isCompleted('chapter', name) };
 }

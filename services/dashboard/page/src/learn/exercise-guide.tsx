@@ -59,13 +59,13 @@ export default function ExerciseGuide() {
 
 function ExerciseSlide(props: {
   readonly exercise: ExerciseSummary;
-  readonly foot: ComponentChildren;
+  readonly footer: ComponentChildren;
   readonly children: ComponentChildren;
 }) {
   const { exercise } = props;
   useStage(exercise.topic === 'First steps' ? { show: ['pods', 'nodes', 'services'] } : {}, exercise.name);
   return (
-    <Slide key={exercise.name} overline={formatTopicAndLevel(exercise)} title={exercise.title} page={0} foot={props.foot}>
+    <Slide key={exercise.name} overline={formatTopicAndLevel(exercise)} title={exercise.title} page={0} footer={props.footer}>
       <blockquote class="callout callout-plain" aria-label="A user reports">
         <Paragraphs text={exercise.symptom} />
       </blockquote>
@@ -112,13 +112,13 @@ function ActionButton(props: {
 function ExerciseIntro({ exercise }: { readonly exercise: ExerciseSummary }) {
   const obstacle = whyUnavailable(exercise);
   const currentExercise = activeExercise.value;
-  const foot = (
+  const footer = (
     <ActionButton action="start" class="button-primary slide-place" disabled={obstacle !== undefined}>
       Start the exercise
     </ActionButton>
   );
   return (
-    <ExerciseSlide exercise={exercise} foot={foot}>
+    <ExerciseSlide exercise={exercise} footer={footer}>
       {obstacle === undefined ? (
         <p>
           Starting the exercise creates this problem in your cluster. Find the cause, fix it, and check your
@@ -144,7 +144,7 @@ function StartedExercise(props: {
   const { exercise, nextExercise } = props;
   const { hints, hintsLeft, check, solution, explanation = '' } = exercise;
   const isRepaired = check?.passed === true;
-  const foot = (
+  const footer = (
     <>
       <ActionButton action="end" class="button-quiet">
         {isRepaired ? 'Clean up' : 'End'}
@@ -175,7 +175,7 @@ function StartedExercise(props: {
   const solutionCommands = solution?.map((command, index) => <Command key={index} text={command} />);
   if (isRepaired)
     return (
-      <ExerciseSlide key="repaired" exercise={exercise} foot={foot}>
+      <ExerciseSlide key="repaired" exercise={exercise} footer={footer}>
         <CheckResult check={check} />
         <h3>Explanation</h3>
         <Paragraphs text={explanation} />
@@ -184,7 +184,7 @@ function StartedExercise(props: {
       </ExerciseSlide>
     );
   return (
-    <ExerciseSlide exercise={exercise} foot={foot}>
+    <ExerciseSlide exercise={exercise} footer={footer}>
       <p>
         The exercise is set up in the <code>{exerciseNamespace}</code> namespace. Find the cause, fix it, and
         press <strong>Check</strong>.

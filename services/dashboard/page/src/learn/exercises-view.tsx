@@ -2,7 +2,7 @@ import { type ExerciseList, type ExerciseSummary, exerciseMethods } from '@kubel
 import { useEffect } from 'preact/hooks';
 import { link } from '../router.js';
 import { Notice } from '../ui/notice.js';
-import { Catalog, Entries, type Entry } from './catalog.js';
+import { Catalog, CatalogEntries, type CatalogEntry } from './catalog.js';
 import { formatTopicAndLevel, WithCode } from './exercise-text.js';
 import { easiestFirst, followExercises, activeExercise, whyUnavailable } from './exercises.js';
 import { MaterialLoader } from './material.js';
@@ -18,10 +18,10 @@ export default function ExercisesView() {
       <MaterialLoader method={exerciseMethods.list}>
         {({ exercises, invalid }: ExerciseList) => (
           <>
-            <Entries
-              entries={easiestFirst(exercises).map(entryOf)}
+            <CatalogEntries
+              entries={easiestFirst(exercises).map(toCatalogEntry)}
               doneLabel="solved"
-              forget={() => resetProgress('exercise')}
+              onReset={() => resetProgress('exercise')}
             />
             {invalid.map((message) => (
               <Notice key={message} tone="warn" title="Invalid exercise file">
@@ -35,7 +35,7 @@ export default function ExercisesView() {
   );
 }
 
-function entryOf(exercise: ExerciseSummary): Entry {
+function toCatalogEntry(exercise: ExerciseSummary): CatalogEntry {
   const { name, title, symptom } = exercise;
   const obstacle = whyUnavailable(exercise);
   return {

@@ -9,11 +9,11 @@ import {
   startExercise,
 } from '@kubelab/chaos';
 import { signal } from '@preact/signals';
-import { callComponent, follow, request } from '../api.js';
+import { callComponent, followStream, request } from '../api.js';
 import { onRewind, tab } from '../tab/tab.js';
 import { markCompleted } from './progress.js';
 
-const engine = 'chaos-0';
+const chaosComponent = 'chaos-0';
 const retryMs = 2_000;
 
 /** The exercise that is set up in the cluster, even if it was started from the command line. */
@@ -29,8 +29,8 @@ let isFollowing = false;
 export function followExercises(): void {
   if (isFollowing) return;
   isFollowing = true;
-  follow<ExerciseProgress>(
-    engine,
+  followStream<ExerciseProgress>(
+    chaosComponent,
     exerciseMethods.follow,
     {},
     {
@@ -59,7 +59,7 @@ export function whyUnavailable({ runsInTab, needsCommandLine }: ExerciseSummary)
 }
 
 const exerciseCaller: ExerciseCaller = {
-  call: (method, params) => callComponent(engine, method, params),
+  call: (method, params) => callComponent(chaosComponent, method, params),
   stream: latestMessages,
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
   onStep: (step, stepCount) => {
@@ -69,9 +69,9 @@ const exerciseCaller: ExerciseCaller = {
 
 const actions = {
   start: { text: 'Breaking the cluster', run: (name: string) => startExercise(exerciseCaller, { name }) },
-  check: { text: checkingLabel, run: () => callComponent(engine, exerciseMethods.check) },
-  hint: { text: 'Fetching a hint', run: () => callComponent(engine, exerciseMethods.hint) },
-  solve: { text: 'Fetching the solution', run: () => callComponent(engine, exerciseMethods.solve) },
+  check: { text: checkingLabel, run: () => callComponent(chaosComponent, exerciseMethods.check) },
+  hint: { text: 'Fetching a hint', run: () => callComponent(chaosComponent, exerciseMethods.hint) },
+  solve: { text: 'Fetching the solution', run: () => callComponent(chaosComponent, exerciseMethods.solve) },
   // This stream sends no messages, so next() resolves when the stream closes.
   end: { text: 'Cleaning up', run: () => latestMessages(exerciseMethods.end, {}).next() },
 };
@@ -103,7 +103,7 @@ async function* latestMessages<Message>(method: string, params: object): AsyncGe
     Object.assign(inbox, update);
     wake();
   };
-  const closeStream = follow<Message>(engine, method, params, {
+  const closeStream = followStream<Message>(chaosComponent, method, params, {
     message: (latest) => receive({ latest }),
     closed: (error) => receive({ end: { error } }),
   });

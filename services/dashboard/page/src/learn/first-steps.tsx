@@ -1,5 +1,5 @@
 import markdown from '../../../../../docs/course/first-steps.md?raw';
-import { go, link } from '../router.js';
+import { navigate, link } from '../router.js';
 import { Markdown } from './markdown.js';
 import { parseChapter } from './model/chapter.js';
 import { guidePathSegments, turnTo } from './open-guide.js';
@@ -21,17 +21,17 @@ export default function FirstSteps() {
   useStage(stage, String(page));
   const isLast = page === sections.length - 1;
   const turnPageBy = (offset: number) => () => turnTo(link('/start', String(page + offset)));
-  const foot = (
+  const footer = (
     <Pager
       onBack={page === 0 ? undefined : turnPageBy(-1)}
-      onNext={isLast ? () => go('#/course') : turnPageBy(1)}
+      onNext={isLast ? () => navigate('#/course') : turnPageBy(1)}
       nextLabel={isLast ? 'The course' : 'Next'}
     >
       <PageIndicator page={page + 1} pages={sections.length} />
     </Pager>
   );
   return (
-    <Slide title={title} page={page} foot={foot}>
+    <Slide title={title} page={page} footer={footer}>
       <Markdown tokens={blocks} />
     </Slide>
   );

@@ -1,7 +1,7 @@
 import type { LabSummary } from '@kubelab/chaos';
 import { useState } from 'preact/hooks';
 import { clockSpeed } from '../cluster-clock.js';
-import { go, link } from '../router.js';
+import { navigate, link } from '../router.js';
 import { tab } from '../tab/tab.js';
 import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
@@ -44,15 +44,15 @@ function LabIntro({ lab }: { readonly lab: LabSummary }) {
   useStage(lab, lab.name);
   const otherLab = runningLab.value;
   const createStartHandler = (stepwise: boolean) => (otherLab === undefined ? () => startLab(lab, { stepwise }) : undefined);
-  const foot = (
-    <Pager onBack={() => go('#/labs')} onNext={createStartHandler(true)} nextLabel="Step by step">
+  const footer = (
+    <Pager onBack={() => navigate('#/labs')} onNext={createStartHandler(true)} nextLabel="Step by step">
       <button type="button" class="button button-quiet" disabled={otherLab !== undefined} onClick={createStartHandler(false)}>
         Run all steps
       </button>
     </Pager>
   );
   return (
-    <Slide title={lab.title} page={0} foot={foot}>
+    <Slide title={lab.title} page={0} footer={footer}>
       <p>
         <LabText text={lab.goal} />
       </p>
@@ -66,7 +66,7 @@ function LabIntro({ lab }: { readonly lab: LabSummary }) {
 }
 
 function RunningLab({ run }: { readonly run: LabRun }) {
-  const [expected, setExpected] = useState('');
+  const [prediction, setExpected] = useState('');
   const slides = slidesOf(run);
   const page = labPage.value;
   const slide = slides[page];
@@ -77,11 +77,11 @@ function RunningLab({ run }: { readonly run: LabRun }) {
   // The lab pauses at its latest question until the learner continues.
   const isAsking = isLast && slide.kind === 'question' && run.result === undefined;
   const submitPrediction = () => {
-    void proceed(expected.trim());
+    void proceed(prediction.trim());
     setExpected('');
   };
   const turn = (offset: number) => (slides[page + offset] === undefined ? undefined : () => (labPage.value += offset));
-  const foot = (
+  const footer = (
     <Pager onBack={turn(-1)} onNext={isAsking ? submitPrediction : turn(1)} nextLabel={isAsking ? 'Continue' : 'Next'}>
       <button type="button" class="button button-quiet" onClick={stopLab}>
         {run.result === undefined ? 'Stop the lab' : 'Start over'}
@@ -89,7 +89,7 @@ function RunningLab({ run }: { readonly run: LabRun }) {
     </Pager>
   );
   return (
-    <Slide title={run.lab.title} page={page} foot={foot}>
+    <Slide title={run.lab.title} page={page} footer={footer}>
       <progress value={run.steps.size} max={run.lab.steps.length} aria-label="Steps of the lab" />
       {clockSpeed.value === 0 && run.result === undefined ? (
         <p class="callout callout-warn">The cluster is paused, so the lab is waiting.</p>
@@ -100,7 +100,7 @@ function RunningLab({ run }: { readonly run: LabRun }) {
           class="input"
           aria-label="What do you expect?"
           placeholder="What do you expect?"
-          value={expected}
+          value={prediction}
           onInput={(event) => setExpected(event.currentTarget.value)}
           onKeyDown={({ key }) => key === 'Enter' && submitPrediction()}
         />
@@ -157,7 +157,7 @@ function SlideBody({ slide, run }: { readonly slide: LabSlide; readonly run: Lab
       <LabSteps stepNumbers={slide.steps} run={run} />
       {slide.isComplete && answer !== undefined ? (
         <Callout class="lab-answer">
-          {slide.expected ? <p class="muted">You expected: {slide.expected}</p> : null}
+          {slide.prediction ? <p class="muted">You expected: {slide.prediction}</p> : null}
           <p>
             <LabText text={answer} />
           </p>

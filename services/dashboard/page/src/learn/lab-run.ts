@@ -1,6 +1,6 @@
 import { type Grantor, grantTemporarily, type LabSummary, type ScenarioEvent } from '@kubelab/chaos';
 import { computed, signal } from '@preact/signals';
-import { callComponent, follow, request } from '../api.js';
+import { callComponent, followStream, request } from '../api.js';
 import { onRewind, tab } from '../tab/tab.js';
 import { storedList } from '../ui/stored.js';
 import { announcedLab } from './lab-notice.js';
@@ -41,12 +41,12 @@ function updateRun(update: (run: LabRun) => LabRun): void {
   if (labRun.value !== undefined) labRun.value = update(labRun.value);
 }
 
-function fail(error: string): void {
+function markRunFailed(error: string): void {
   updateRun((run) => (run.result === undefined ? { ...run, result: 'failed', error } : run));
 }
 
 function abortLab(error: unknown): void {
-  fail(requestErrorMessage(error));
+  markRunFailed(requestErrorMessage(error));
   endStream();
 }
 
@@ -54,7 +54,7 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
   stopLab();
   labRun.value = { lab, steps: new Map(), lessons: [] };
   let isStopped = false;
-  const closeStream = follow<ScenarioEvent>(
+  const closeStream = followStream<ScenarioEvent>(
     'chaos-0',
     'scenario.run',
     { lab: lab.name, step: stepwise },
@@ -70,7 +70,7 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
       },
       closed: (error) => {
         const isRewound = tab.value?.phase.value.type === 'replaying';
-        if (!isStopped && !isRewound) fail(error ?? 'The lab stopped without a result.');
+        if (!isStopped && !isRewound) markRunFailed(error ?? 'The lab stopped without a result.');
       },
     },
   );
@@ -89,11 +89,11 @@ export function stopLab(): void {
 }
 
 /** Records the learner's prediction for the current question and resumes the lab. */
-export async function proceed(expected: string): Promise<void> {
+export async function proceed(prediction: string): Promise<void> {
   updateRun((run) => ({
     ...run,
     lessons: run.lessons.map((reached) =>
-      reached === run.lessons.at(-1) ? { expected, ...reached } : reached,
+      reached === run.lessons.at(-1) ? { prediction, ...reached } : reached,
     ),
   }));
   labPage.value += 1;

@@ -10,7 +10,7 @@ export function LabSteps({ stepNumbers, run }: { readonly stepNumbers: readonly 
   useEffect(() => {
     listRef.current?.querySelector('.lab-running')?.scrollIntoView({ block: 'nearest' });
   }, [stepNumbers.length]);
-  const { visibleRows, folded } = stepRowsOf(run, stepNumbers);
+  const { visibleRows, collapsedRows } = stepRowsOf(run, stepNumbers);
   return (
     <>
       <ol class="lab-steps" aria-live="polite" ref={listRef}>
@@ -18,11 +18,11 @@ export function LabSteps({ stepNumbers, run }: { readonly stepNumbers: readonly 
           <StepItem key={row.number} row={row} />
         ))}
       </ol>
-      {folded.length === 0 ? null : (
+      {collapsedRows.length === 0 ? null : (
         <details class="lab-checks">
-          <summary>{folded.length === 1 ? '1 check passed' : `${folded.length} checks passed`}</summary>
+          <summary>{collapsedRows.length === 1 ? '1 check passed' : `${collapsedRows.length} checks passed`}</summary>
           <ol class="lab-steps">
-            {folded.map((row) => (
+            {collapsedRows.map((row) => (
               <StepItem key={row.number} row={row} />
             ))}
           </ol>

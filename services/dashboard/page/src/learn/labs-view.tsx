@@ -1,6 +1,6 @@
 import type { LabSummary } from '@kubelab/chaos';
 import { link } from '../router.js';
-import { Catalog, Entries, type Entry } from './catalog.js';
+import { Catalog, CatalogEntries, type CatalogEntry } from './catalog.js';
 import { WithCode } from './exercise-text.js';
 import { runningLab } from './lab-run.js';
 import { MaterialLoader } from './material.js';
@@ -14,14 +14,14 @@ export default function LabsView() {
     >
       <MaterialLoader method="lab.list">
         {({ labs }: { labs: readonly LabSummary[] }) => (
-          <Entries entries={labs.map(entryOf)} doneLabel="passed" forget={() => resetProgress('lab')} />
+          <CatalogEntries entries={labs.map(toCatalogEntry)} doneLabel="passed" onReset={() => resetProgress('lab')} />
         )}
       </MaterialLoader>
     </Catalog>
   );
 }
 
-function entryOf({ name, title, goal }: LabSummary): Entry {
+function toCatalogEntry({ name, title, goal }: LabSummary): CatalogEntry {
   return {
     href: link('/labs', name),
     title,

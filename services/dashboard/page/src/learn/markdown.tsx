@@ -6,7 +6,7 @@ import { scene } from '../live/topology/scene.js';
 import { link } from '../router.js';
 import { tab } from '../tab/tab.js';
 import { Command } from './command.js';
-import { type Chapter, definitionAt, directivesOf, isToken, plainText, sectionAt } from './model/chapter.js';
+import { type Chapter, findDefinition, parseDirectives, isToken, plainText, sectionAt } from './model/chapter.js';
 import { findDiagramPart } from './model/part-names.js';
 import { highlightHandlers, PartName, TextWithPartNames } from './stage.js';
 import { tools } from './steps.js';
@@ -19,10 +19,10 @@ export const LinkedChapters = createContext((_name: string): Chapter | undefined
  * dashboard.
  */
 export function Markdown({ tokens }: { readonly tokens: readonly Token[] }) {
-  return <>{tokens.map(elementOf)}</>;
+  return <>{tokens.map(renderToken)}</>;
 }
 
-function elementOf(token: Token): ComponentChildren {
+function renderToken(token: Token): ComponentChildren {
   if (isToken(token, 'code')) return <CodeBlock code={token} />;
   if (isToken(token, 'table')) return <Table table={token} />;
   if (isToken(token, 'link')) return <Link href={token.href}>{plainText(token.tokens)}</Link>;
@@ -33,15 +33,15 @@ function elementOf(token: Token): ComponentChildren {
       </PartName>
     );
   if (isToken(token, 'text') && token.tokens === undefined) return <TextWithPartNames text={token.raw} />;
-  const directives = directivesOf(token);
+  const directives = parseDirectives(token);
   if (directives.size > 0)
     return directives.get('button')?.map((name) => <ToolButton key={name} name={name} />);
   if (isToken(token, 'escape')) return token.text;
   if (isToken(token, 'list')) {
-    const items = token.items.map(elementOf);
+    const items = token.items.map(renderToken);
     return token.ordered ? <ol start={Number(token.start)}>{items}</ol> : <ul>{items}</ul>;
   }
-  const children = 'tokens' in token ? token.tokens?.map(elementOf) : undefined;
+  const children = 'tokens' in token ? token.tokens?.map(renderToken) : undefined;
   const Tag = tags.get(token.type);
   return Tag === undefined ? (children ?? token.raw) : <Tag>{children}</Tag>;
 }
@@ -95,7 +95,7 @@ function Table({ table: { header, rows } }: { readonly table: Tokens.Table }) {
           <tr>
             {header.map(({ tokens }, index) => (
               <th key={index} scope="col">
-                {tokens.map(elementOf)}
+                {tokens.map(renderToken)}
               </th>
             ))}
           </tr>
@@ -104,7 +104,7 @@ function Table({ table: { header, rows } }: { readonly table: Tokens.Table }) {
           {rows.map((cells, rowIndex) => (
             <tr key={rowIndex}>
               {cells.map(({ tokens }, index) => (
-                <td key={index}>{tokens.map(elementOf)}</td>
+                <td key={index}>{tokens.map(renderToken)}</td>
               ))}
             </tr>
           ))}
@@ -127,7 +127,7 @@ function Link({ href, children }: { readonly href: string; readonly children: st
   if (target.name === 'first-steps' && tab.value !== undefined) return <a href="#/start">{children}</a>;
   const chapter = findChapter(target.name);
   if (chapter === undefined) return <>{children}</>;
-  const definition = chapter.name === 'glossary' ? definitionAt(chapter, target.heading) : undefined;
+  const definition = chapter.name === 'glossary' ? findDefinition(chapter, target.heading) : undefined;
   if (definition !== undefined) return <Term definition={definition}>{children}</Term>;
   return (
     <a href={link('/course', chapter.name, String(sectionAt(chapter, target.heading) + 1))}>{children}</a>

@@ -1,5 +1,5 @@
 import { computed } from '@preact/signals';
-import { go, route } from '../router.js';
+import { navigate, route } from '../router.js';
 import { storedList } from '../ui/stored.js';
 
 /**
@@ -27,11 +27,11 @@ route.subscribe(({ path }) => {
 
 /** Shows another page of a guide. `target` is a result of link(). */
 export function turnTo(target: string): void {
-  if (isAtGuide.peek()) go(target, { replace: true });
+  if (isAtGuide.peek()) navigate(target, { replace: true });
   else opened.value = [target.slice(1)];
 }
 
 export function closeGuide(): void {
   opened.value = [];
-  if (isAtGuide.peek()) go('#/');
+  if (isAtGuide.peek()) navigate('#/');
 }

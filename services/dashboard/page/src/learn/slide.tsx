@@ -11,7 +11,7 @@ export function Slide(props: {
   /** The text scrolls back to the top when this changes. */
   readonly page: number;
   readonly children: ComponentChildren;
-  readonly foot: ComponentChildren;
+  readonly footer: ComponentChildren;
 }) {
   return (
     <>
@@ -23,7 +23,7 @@ export function Slide(props: {
         </h2>
         {props.children}
       </article>
-      <footer class="slide-foot">{props.foot}</footer>
+      <footer class="slide-foot">{props.footer}</footer>
     </>
   );
 }

@@ -2,7 +2,7 @@ import type { Illustration } from '@kubelab/chaos';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { pointedPart, scene } from '../live/topology/scene.js';
-import { go } from '../router.js';
+import { navigate } from '../router.js';
 import { withPartNames } from './model/part-names.js';
 import { guidePath, isAtGuide } from './open-guide.js';
 
@@ -19,12 +19,12 @@ export function useStage({ show, highlight, view }: Illustration, page: string):
       pointedPart.value = '';
     };
   }, [page, controlsDiagram]);
-  const hasTurned = useRef(false);
+  const isPastFirstRender = useRef(false);
   useLayoutEffect(() => {
     // After a reload, the view that the reader has chosen stays open.
     const targetPath = view ?? (controlsDiagram ? undefined : guidePath.peek());
-    if (targetPath !== undefined && (controlsDiagram || hasTurned.current)) go(`#${targetPath}`, { replace: true });
-    hasTurned.current = true;
+    if (targetPath !== undefined && (controlsDiagram || isPastFirstRender.current)) navigate(`#${targetPath}`, { replace: true });
+    isPastFirstRender.current = true;
   }, [page]);
 }
 

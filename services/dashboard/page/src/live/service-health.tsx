@@ -13,12 +13,12 @@ export const emptyServices = signal<readonly string[]>([]);
  * the activity feed.
  */
 export function ServiceHealth() {
-  const feed = useSlices();
+  const sliceFeed = useSlices();
   useEffect(() => {
-    const serving = servingOf(feed?.items.items() ?? []);
+    const serving = servingOf(sliceFeed?.items.items() ?? []);
     emptyServices.value = [...serving.keys()].filter((service) => !serving.get(service));
     updateActivity((activity) => activity.recordServices(serving, clusterNowMs()));
-  }, [feed?.version.value]);
+  }, [sliceFeed?.version.value]);
   const { length } = emptyServices.value;
   return length === 0 ? null : (
     <a class="health health-bad" href="#/" title={emptyServices.value.join(', ')}>

@@ -6,7 +6,7 @@ import { components } from '../live/live.js';
 import { NamespaceField } from '../objects/parts.js';
 import { session } from '../session.js';
 import { DraftInput } from '../ui/draft-input.js';
-import { grepOf, kindOfSources, type LogViewState, plainTextOf } from './model/address.js';
+import { toSearchPattern, kindOfSources, type LogViewState, plainTextOf } from './model/address.js';
 import { momentText } from './times.js';
 
 interface Props {
@@ -40,7 +40,7 @@ export function Search({ viewState: { grep }, onChange }: Props) {
         <DraftInput
           value={text}
           placeholder={plain === undefined ? '(?i)error|timeout' : 'Search, then press Enter'}
-          onChange={(typed) => onChange({ grep: plain === undefined ? typed : grepOf(typed) })}
+          onChange={(typed) => onChange({ grep: plain === undefined ? typed : toSearchPattern(typed) })}
         />
       </label>
       <label class="o-inline o-check">
@@ -49,7 +49,7 @@ export function Search({ viewState: { grep }, onChange }: Props) {
           checked={plain === undefined}
           onChange={({ currentTarget: { checked } }) => {
             setWantsPattern(checked);
-            onChange({ grep: checked ? text : grepOf(text) });
+            onChange({ grep: checked ? text : toSearchPattern(text) });
           }}
         />
         <span>Regular expression</span>

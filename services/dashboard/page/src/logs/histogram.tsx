@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { countText, durationText } from '../model/format.js';
-import { type LogHistogram, endOf, periodOf } from './model/counts.js';
+import { type LogHistogram, histogramEndMs, periodOf } from './model/counts.js';
 import { momentText } from './times.js';
 
 const height = 100;
@@ -71,7 +71,7 @@ export function Histogram(props: {
             ? `${countText(sum)} in total, ${durationText(bucketMs)} per bar. Drag to select a time range`
             : summary}
         </span>
-        <span>{momentText(endOf(histogram))}</span>
+        <span>{momentText(histogramEndMs(histogram))}</span>
       </figcaption>
     </figure>
   );

@@ -29,19 +29,19 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
   const { rows, firstNumber, viewState } = props;
   const listRef = useRef<HTMLDivElement>(null);
   const { height } = useSize(listRef);
-  const drawn = useRef({ firstNumber, top: 0, isAtEnd: true });
+  const scrollState = useRef({ firstNumber, top: 0, isAtEnd: true });
   const [top, setTop] = useState(Number.POSITIVE_INFINITY);
   const [opened, setOpened] = useState<LogLine | undefined>(undefined);
   useLayoutEffect(() => {
     const element = listRef.current;
     if (element === null) return;
-    const rowsAddedAbove = drawn.current.firstNumber - firstNumber;
+    const rowsAddedAbove = scrollState.current.firstNumber - firstNumber;
     // After older lines were loaded, scroll so that the newest of them are visible.
     const shift = rowsAddedAbove * linePixels - (rowsAddedAbove > 0 ? height / 2 : 0);
-    const staysAtEnd = drawn.current.isAtEnd && rowsAddedAbove <= 0 && opened === undefined;
+    const staysAtEnd = scrollState.current.isAtEnd && rowsAddedAbove <= 0 && opened === undefined;
     if (staysAtEnd) element.scrollTop = element.scrollHeight;
-    else if (rowsAddedAbove !== 0) element.scrollTop = rowsAddedAbove > 0 ? shift : drawn.current.top + shift;
-    drawn.current = { firstNumber, top: element.scrollTop, isAtEnd: staysAtEnd };
+    else if (rowsAddedAbove !== 0) element.scrollTop = rowsAddedAbove > 0 ? shift : scrollState.current.top + shift;
+    scrollState.current = { firstNumber, top: element.scrollTop, isAtEnd: staysAtEnd };
     setTop(element.scrollTop);
   }, [rows, height]);
   const visible = Math.ceil(height / linePixels);
@@ -57,8 +57,8 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
         tabIndex={0}
         ref={listRef}
         onScroll={({ currentTarget: { scrollTop, clientHeight, scrollHeight } }) => {
-          drawn.current.top = scrollTop;
-          drawn.current.isAtEnd = scrollTop + clientHeight >= scrollHeight - linePixels;
+          scrollState.current.top = scrollTop;
+          scrollState.current.isAtEnd = scrollTop + clientHeight >= scrollHeight - linePixels;
           setTop(scrollTop);
         }}
       >
@@ -82,7 +82,7 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
           </div>
         </div>
       </div>
-      {opened === undefined ? null : <Details line={opened} onClose={() => setOpened(undefined)} />}
+      {opened === undefined ? null : <LineDetails line={opened} onClose={() => setOpened(undefined)} />}
     </>
   );
 }
@@ -135,7 +135,7 @@ function traceLink(traceId: string): string {
   return session.value?.operator === true ? link('/traces', traceId) : logsLink({ traceId });
 }
 
-function Details({ line, onClose }: { readonly line: LogLine; readonly onClose: () => void }) {
+function LineDetails({ line, onClose }: { readonly line: LogLine; readonly onClose: () => void }) {
   const { timeMs, namespace, pod, container, node, stream, traceId } = line;
   const { level, text } = formatLogLine(line);
   const contextPeriod = { sinceMs: Math.floor(timeMs - contextMs), untilMs: Math.ceil(timeMs + contextMs) };

@@ -3,7 +3,7 @@ import './logs.css';
 import { useState } from 'preact/hooks';
 import { countText } from '../model/format.js';
 import { ErrorNotice, Spinner } from '../objects/parts.js';
-import { go, route } from '../router.js';
+import { navigate, route } from '../router.js';
 import { session } from '../session.js';
 import { CollapsibleFilters } from '../ui/collapsible-filters.js';
 import { Notice } from '../ui/notice.js';
@@ -13,14 +13,14 @@ import { LogLineList } from './lines.js';
 import { applyViewChanges, kindOfSources, type LogViewState, logsLink, parseLogViewState } from './model/address.js';
 import { useLog } from './use-log.js';
 
-const followsLog = ({ paused, untilMs }: LogViewState) => paused === undefined && untilMs === undefined;
+const isFollowing = ({ paused, untilMs }: LogViewState) => paused === undefined && untilMs === undefined;
 
 /**
  * Applies filter changes by navigating to a new URL, so the browser's Back button undoes them. Reads
  * location.hash instead of the route, because two changes may happen before the view is redrawn.
  */
 function updateViewState(changes: LogViewState): void {
-  go(logsLink(applyViewChanges(parseLogViewState(new URLSearchParams(location.hash.split('?')[1])), changes)));
+  navigate(logsLink(applyViewChanges(parseLogViewState(new URLSearchParams(location.hash.split('?')[1])), changes)));
 }
 
 /** Serves `#/logs`: the pod and component logs that the history service has stored. */
@@ -37,7 +37,7 @@ export default function LogsView() {
           <label class="o-inline o-check">
             <input
               type="checkbox"
-              checked={followsLog(viewState)}
+              checked={isFollowing(viewState)}
               onChange={({ currentTarget: { checked } }) =>
                 updateViewState(checked ? { paused: undefined, untilMs: undefined } : { paused: true })
               }
@@ -54,7 +54,7 @@ export default function LogsView() {
 
 function Results({ viewState }: { readonly viewState: LogViewState }) {
   const { paused: _, ...filter } = viewState;
-  const { log, histogram, error, readOlder } = useLog(filter, followsLog(viewState));
+  const { log, histogram, error, readOlder } = useLog(filter, isFollowing(viewState));
   const [isReading, setReading] = useState(false);
   if (log === undefined)
     return error === undefined ? <Spinner subject="the logs" /> : <ErrorNotice error={error} subject="The logs" />;
@@ -111,7 +111,7 @@ function NoLines({ viewState }: { readonly viewState: LogViewState }) {
   const allTimesLink = logsLink({ ...viewState, sinceMs: undefined, untilMs: undefined });
   return (
     <Notice title="No line matches">
-      {followsLog(viewState) ? <p>New lines appear here.</p> : null}
+      {isFollowing(viewState) ? <p>New lines appear here.</p> : null}
       {kindOfSources(viewState) !== 'pods' && viewState.grep?.includes('=') ? (
         <p>
           Components write JSON, so search for <code>"name":"value"</code> instead of <code>name=value</code>.

@@ -9,10 +9,10 @@ import { LogReader } from './model/log-reader.js';
 const pollMs = 1_000;
 
 /**
- * Loads the log lines that match `filter`, which must not change between renders. If `follows` is true, also
+ * Loads the log lines that match `filter`, which must not change between renders. If `shouldFollow` is true, also
  * polls for new lines. Retries after temporary errors.
  */
-export function useLog(filter: LogFilter, follows: boolean) {
+export function useLog(filter: LogFilter, shouldFollow: boolean) {
   const unmounted = useMemo(() => new AbortController(), []);
   const reader = useMemo(
     () => new LogReader((query) => queryHistory<LogResponse>('logs', query, unmounted.signal), filter),
@@ -20,9 +20,9 @@ export function useLog(filter: LogFilter, follows: boolean) {
   );
   const [, setVersion] = useState(0);
   const [error, setError] = useState<Error | undefined>(undefined);
-  const isFollowing = useRef(follows);
-  isFollowing.current = follows;
-  const draw = () => setVersion((version) => version + 1);
+  const isFollowing = useRef(shouldFollow);
+  isFollowing.current = shouldFollow;
+  const rerender = () => setVersion((version) => version + 1);
   const runAndRecordError = async (work: () => Promise<void>): Promise<Error | undefined> => {
     const failure = await work().then(
       () => undefined,
@@ -32,9 +32,9 @@ export function useLog(filter: LogFilter, follows: boolean) {
     return failure;
   };
   const loadNewData = async () => {
-    if (reader.log === undefined) await reader.readFirst().then(draw);
-    if (reader.histogram === undefined) await reader.readHistogram(clusterNowMs()).then(draw);
-    else if (await reader.readNewer()) draw();
+    if (reader.log === undefined) await reader.readFirst().then(rerender);
+    if (reader.histogram === undefined) await reader.readHistogram(clusterNowMs()).then(rerender);
+    else if (await reader.readNewer()) rerender();
   };
   useEffect(() => {
     let hasPermanentError = false;
@@ -48,6 +48,6 @@ export function useLog(filter: LogFilter, follows: boolean) {
       unmounted.abort();
     };
   }, []);
-  const readOlder = () => runAndRecordError(() => reader.readOlder().then(draw));
+  const readOlder = () => runAndRecordError(() => reader.readOlder().then(rerender));
   return { log: reader.log, histogram: reader.histogram, error, readOlder };
 }

@@ -55,7 +55,7 @@ export interface Application {
 /** Up to this number, the pods without a Service share one row. */
 const loosePodsMax = 6;
 /** Limits of the diagram. Within a row, pods that are not ready have priority. */
-const drawnMax = { rows: 200, pods: 2_000, podsOfRow: 1_000 };
+const drawLimits = { rows: 200, pods: 2_000, podsOfRow: 1_000 };
 
 export function serviceCard({ metadata: { namespace = '', name }, spec }: Service): ServiceCard {
   return { key: `${namespace}/${name}`, namespace, selector: Object.entries(spec?.selector ?? {}) };
@@ -142,8 +142,8 @@ function selectedPods(
   { namespace, selector }: ServiceCard,
   podsByLabelValue: ReadonlyMap<string, readonly PodCell[]>,
 ): PodCell[] | undefined {
-  const [fewest] = selector.map(([, value]) => podsByLabelValue.get(value) ?? []).sort((a, b) => a.length - b.length);
-  return fewest?.filter(
+  const [candidates] = selector.map(([, value]) => podsByLabelValue.get(value) ?? []).sort((a, b) => a.length - b.length);
+  return candidates?.filter(
     (pod) => pod.namespace === namespace && selector.every(([name, value]) => pod.labels[name] === value),
   );
 }
@@ -180,19 +180,19 @@ function looseRows(pods: readonly PodCell[]): Row[] {
 }
 
 /**
- * Returns the rows with a name that contains `filter`, truncated to `drawnMax`. `isCut` reports whether
+ * Returns the rows with a name that contains `filter`, truncated to `drawLimits`. `isCut` reports whether
  * anything was dropped.
  */
-export function drawnRows(allRows: readonly Row[], filter: string): { rows: Row[]; isCut: boolean } {
+export function filterAndLimitRows(allRows: readonly Row[], filter: string): { rows: Row[]; isCut: boolean } {
   const matches = ({ key }: { readonly key: string }) => shortKey(key).includes(filter.trim().toLowerCase());
   const isReady = ({ tone }: PodCell) => Number(tone === 'ready');
   const rows: Row[] = [];
-  let [room, isCut] = [drawnMax.pods, false];
+  let [room, isCut] = [drawLimits.pods, false];
   for (const { headers, pods: rowPods } of allRows) {
     const pods = headers.some(matches) ? rowPods : rowPods.filter(matches);
     if (pods.length === 0 && !headers.some(matches)) continue;
-    if (rows.length === drawnMax.rows || room === 0) return { rows, isCut: true };
-    const podCount = Math.min(pods.length, room, drawnMax.podsOfRow);
+    if (rows.length === drawLimits.rows || room === 0) return { rows, isCut: true };
+    const podCount = Math.min(pods.length, room, drawLimits.podsOfRow);
     const isWhole = podCount === pods.length;
     rows.push({
       headers,

@@ -73,7 +73,7 @@ function cardStatusOf(
   if (description?.page.zone === 'store') return memberCardStatus(report, members);
   if (!report.ready) return { look: 'unready', statusText: 'not ready' };
   const task = description?.page.task ?? report.role;
-  if (description?.elected !== true) return { look: 'running', statusText: task };
+  if (description?.usesLeaderElection !== true) return { look: 'running', statusText: task };
   const leads = report.role === 'active';
   if (report.program !== undefined)
     return { look: 'running', statusText: `${report.role} · ${report.program}`, leads };

@@ -44,7 +44,7 @@ export function buildChart(
   layout: Layout,
   rows: readonly Row[],
   machineOf: MachineOf,
-  down: readonly string[] = [],
+  downMachineNames: readonly string[] = [],
 ): Chart {
   const pods = new Map<string, PlacedPod>();
   const heads = layout.bands.flatMap((band) => {
@@ -62,5 +62,5 @@ export function buildChart(
       height,
     }));
   });
-  return { layout, pods, heads, downMachines: layout.machines.filter(({ name }) => down.includes(name)) };
+  return { layout, pods, heads, downMachines: layout.machines.filter(({ name }) => downMachineNames.includes(name)) };
 }

@@ -7,7 +7,7 @@ import type { Point } from './routes.js';
  */
 const cardSize = { width: 14.4, height: 7 };
 const spacing = { edge: 0.5, between: 2.4 };
-const fontPixels = { min: 11, max: 22 };
+const fontRange = { min: 11, max: 22 };
 /** The font size is chosen so that two cards take at most this fraction of the frame's width. */
 const widthShareMax = 0.7;
 
@@ -22,23 +22,23 @@ export interface ElectionLayout {
 export function electionLayout(memberCount: number, frame: Size): ElectionLayout {
   const rowCount = Math.ceil(memberCount / 2);
   const heightUnits = rowCount * cardSize.height + (rowCount - 1) * spacing.between + 2 * spacing.edge;
-  const fitting = Math.min(
+  const fittingFontSize = Math.min(
     (widthShareMax * frame.width) / (2 * cardSize.width),
     frame.height / (heightUnits + 4),
   );
-  const font = Math.max(fontPixels.min, Math.min(fontPixels.max, Math.floor(fitting)));
-  const size = { width: cardSize.width * font, height: cardSize.height * font };
-  const height = Math.max(frame.height, heightUnits * font);
+  const fontSize = Math.max(fontRange.min, Math.min(fontRange.max, Math.floor(fittingFontSize)));
+  const size = { width: cardSize.width * fontSize, height: cardSize.height * fontSize };
+  const height = Math.max(frame.height, heightUnits * fontSize);
   const spread = {
-    x: Math.min(frame.width - size.width - 2 * spacing.edge * font, 1.9 * size.width),
-    y: Math.min(height - size.height - 2 * spacing.edge * font, (rowCount - 1) * 2.2 * size.height),
+    x: Math.min(frame.width - size.width - 2 * spacing.edge * fontSize, 1.9 * size.width),
+    y: Math.min(height - size.height - 2 * spacing.edge * fontSize, (rowCount - 1) * 2.2 * size.height),
   };
   const boxes = Array.from({ length: memberCount }, (_, index) => {
     // The top row has one member if the count is odd, and two if it is even.
     const isEven = memberCount % 2 === 0;
     const side = Math.sin((2 * Math.PI * (index + (isEven ? 0.5 : 0))) / memberCount);
     const row = Math.min(index, memberCount - index - (isEven ? 1 : 0));
-    const narrowest = memberCount <= 4 ? 1 : Math.min(1, (size.width + spacing.between * font) / spread.x);
+    const narrowest = memberCount <= 4 ? 1 : Math.min(1, (size.width + spacing.between * fontSize) / spread.x);
     const column = Math.sign(side) * Math.max(narrowest, Math.abs(side));
     const y = rowCount === 1 ? 0 : row / (rowCount - 1) - 0.5;
     return {
@@ -47,7 +47,7 @@ export function electionLayout(memberCount: number, frame: Size): ElectionLayout
       ...size,
     };
   });
-  return { fontPixels: font, height, boxes };
+  return { fontPixels: fontSize, height, boxes };
 }
 
 /** Returns the part of the line between the centres of two equally large boxes that is outside both. */

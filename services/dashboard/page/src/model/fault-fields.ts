@@ -1,6 +1,6 @@
 import { type Fault, type FaultField, type FaultKind, faultKinds, faultTypeOf } from '@kubelab/chaos';
 
-const duration: FaultField = {
+const durationField: FaultField = {
   name: 'durationSeconds',
   label: 'Heals after',
   type: 'number',
@@ -15,7 +15,7 @@ const duration: FaultField = {
  */
 export const faultChoices = [...new Set<FaultKind>(['kill', 'pause', ...faultKinds])].map((kind) => {
   const { form, isInstant } = faultTypeOf(kind);
-  return { ...form, kind, fields: isInstant ? form.fields : [...form.fields, duration] };
+  return { ...form, kind, fields: isInstant ? form.fields : [...form.fields, durationField] };
 });
 
 export const faultGroups = ['Processes', 'Network', 'Pods', 'Other'] as const;
@@ -47,15 +47,15 @@ export type FaultInput = Fault | { readonly kind: FaultKind; readonly [field: st
 type FormValues = Readonly<Record<string, string>>;
 
 /** Returns the fault that the form describes. The chaos service validates it. */
-export function faultOf(kind: FaultKind, values: FormValues): FaultInput {
-  const filled = {};
-  for (const { name, type, toFaultFields } of [...faultTypeOf(kind).form.fields, duration]) {
+export function buildFault(kind: FaultKind, values: FormValues): FaultInput {
+  const fields = {};
+  for (const { name, type, toFaultFields } of [...faultTypeOf(kind).form.fields, durationField]) {
     const typed = (values[name] ?? '').trim();
     if (typed === '' || (type === 'flag' && typed !== 'true')) continue;
     const value = type === 'number' ? Number(typed) : typed;
-    Object.assign(filled, toFaultFields?.(typed) ?? { [name]: type === 'flag' ? true : value });
+    Object.assign(fields, toFaultFields?.(typed) ?? { [name]: type === 'flag' ? true : value });
   }
-  return { kind, ...Object.fromEntries(Object.entries(filled).filter(([, value]) => value !== undefined)) };
+  return { kind, ...Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) };
 }
 
 /**

@@ -9,14 +9,14 @@ const pinnedMs = 60_000;
 /**
  * Merges equal events into the latest one, and counts them. The input and the result are sorted latest first.
  */
-export function foldRepeats(entries: readonly ActivityEntry[]): ActivityEntry[] {
-  const folded = new Map<string, ActivityEntry>();
+export function collapseRepeats(entries: readonly ActivityEntry[]): ActivityEntry[] {
+  const collapsedEntries = new Map<string, ActivityEntry>();
   for (const entry of entries) {
     const key = `${entry.name} ${entry.text}`;
-    const later = folded.get(key);
-    folded.set(key, later ? { ...later, count: (later.count ?? 1) + (entry.count ?? 1) } : entry);
+    const later = collapsedEntries.get(key);
+    collapsedEntries.set(key, later ? { ...later, count: (later.count ?? 1) + (entry.count ?? 1) } : entry);
   }
-  return [...folded.values()];
+  return [...collapsedEntries.values()];
 }
 
 /**
@@ -30,19 +30,19 @@ export function mergeActivity(
   }: { readonly events: readonly ActivityEntry[]; readonly changes: readonly ActivityEntry[] },
   nowMs: number,
 ): ActivityEntry[] {
-  const folded = foldRepeats(events);
-  const failure = folded.findLast(
+  const collapsedEntries = collapseRepeats(events);
+  const failure = collapsedEntries.findLast(
     ({ tone, atMs }) => (tone === 'bad' || tone === 'warn') && nowMs - atMs < pinnedMs,
   );
-  const lines = [...folded, ...changes].sort((a, b) => b.atMs - a.atMs);
+  const lines = [...collapsedEntries, ...changes].sort((a, b) => b.atMs - a.atMs);
   if (failure === undefined) return lines;
   const isPinned = (line: ActivityEntry) =>
-    line.atMs >= failure.atMs && (folded.includes(line) || (line === changes[0] && line.count === undefined));
+    line.atMs >= failure.atMs && (collapsedEntries.includes(line) || (line === changes[0] && line.count === undefined));
   return [...lines.filter(isPinned), ...lines.filter((line) => !isPinned(line))];
 }
 
 /** Groups the traces of equal requests with equal results, in the order of each group's first trace. */
-export function foldTraces(traces: readonly TraceSummary[]): Map<string, TraceSummary[]> {
+export function groupTraces(traces: readonly TraceSummary[]): Map<string, TraceSummary[]> {
   const groups = new Map<string, TraceSummary[]>();
   for (const trace of traces) {
     const { request, first: firstSpan, error } = trace;

@@ -52,11 +52,11 @@ export class ActivityLog {
   /** The latest line about replaced pods, by the node that lost them. */
   readonly #replacements = new Map<
     string,
-    { happening: ActivityEntry; count: number; targets: Set<string> }
+    { entry: ActivityEntry; count: number; targets: Set<string> }
   >();
   #serving: ReadonlyMap<string, boolean> = new Map();
   /** When Services lost their last endpoint. */
-  readonly #emptiedMs = new Map<string, number>();
+  readonly #emptiedAtMs = new Map<string, number>();
   /** The uids of the pods that have been seen failing. */
   #failedPods: ReadonlySet<string> = new Set();
   readonly #overload = new OverloadDetector();
@@ -67,8 +67,8 @@ export class ActivityLog {
     return this.#entries;
   }
 
-  add(happening: ActivityEntry): void {
-    this.#setEntries([happening, ...this.#entries]);
+  add(entry: ActivityEntry): void {
+    this.#setEntries([entry, ...this.#entries]);
   }
 
   /** Compares the states of all components with the previous ones. */
@@ -77,7 +77,7 @@ export class ActivityLog {
     for (const snapshot of snapshots) this.#recordStateChange(this.#snapshots.get(snapshot.name), snapshot);
     this.#snapshots = new Map(snapshots.map((snapshot) => [snapshot.name, snapshot]));
     const kindOf = (name: string) => name.replace(/-\d+$/, '');
-    this.#findCutOff(atMs);
+    this.#detectPartitions(atMs);
     const activeNames = snapshots.filter(({ role }) => role === 'active').map(({ name }) => name);
     for (const name of activeNames) {
       // If two instances claim to be active, one claim is stale. The next update shows which.
@@ -99,7 +99,7 @@ export class ActivityLog {
       if (this.#members.has(name)) this.add({ atMs, name, text, tone: 'accent', step: 'raft.elected' });
     }
     for (const member of members) this.#members.set(member.name, member);
-    this.#findCutOff(atMs);
+    this.#detectPartitions(atMs);
   }
 
   /** Reports the Services that have lost or regained their ready endpoints since the last call. */
@@ -108,10 +108,10 @@ export class ActivityLog {
       const [name, serves, sinceMs] = [
         `Service ${service}`,
         serving.get(service),
-        this.#emptiedMs.get(service),
+        this.#emptiedAtMs.get(service),
       ];
       if (served && serves === false) {
-        this.#emptiedMs.set(service, atMs);
+        this.#emptiedAtMs.set(service, atMs);
         this.add({ atMs, name, text: 'lost its last ready pod', tone: 'bad' });
       } else if (serves && sinceMs !== undefined)
         this.add({
@@ -120,7 +120,7 @@ export class ActivityLog {
           text: `has a ready pod again after ${durationText(atMs - sinceMs)}`,
           tone: 'good',
         });
-      if (serves !== false) this.#emptiedMs.delete(service);
+      if (serves !== false) this.#emptiedAtMs.delete(service);
     }
     this.#serving = serving;
   }
@@ -152,31 +152,31 @@ export class ActivityLog {
    */
   replaced(nodes: { readonly from: string; readonly to: string }, atMs: number): void {
     const lastReplacement = this.#replacements.get(nodes.from);
-    const earlier = lastReplacement !== undefined && atMs - lastReplacement.happening.atMs < replacementsMs ? lastReplacement : undefined;
-    const count = (earlier?.count ?? 0) + 1;
-    const targets = new Set([...(earlier?.targets ?? []), nodes.to]);
+    const mergeTarget = lastReplacement !== undefined && atMs - lastReplacement.entry.atMs < replacementsMs ? lastReplacement : undefined;
+    const count = (mergeTarget?.count ?? 0) + 1;
+    const targets = new Set([...(mergeTarget?.targets ?? []), nodes.to]);
     const destination = targets.size === 1 ? nodes.to : `${targets.size} nodes`;
     const text = `lost ${count === 1 ? 'a pod' : `${count} pods`}, replaced on ${destination}`;
-    const happening = {
-      atMs: earlier?.happening.atMs ?? atMs,
+    const entry = {
+      atMs: mergeTarget?.entry.atMs ?? atMs,
       name: nodes.from,
       scheduler: this.#activeByKind.get('scheduler'),
       text,
       tone: 'accent',
     } as const;
-    this.#replacements.set(nodes.from, { happening, count, targets });
-    this.#setEntries([happening, ...this.#entries.filter((other) => other !== earlier?.happening)]);
+    this.#replacements.set(nodes.from, { entry, count, targets });
+    this.#setEntries([entry, ...this.#entries.filter((other) => other !== mergeTarget?.entry)]);
   }
 
   /** Replaces the times at which the dashboard saw changes with those that the components recorded. */
   correctTimes(steps: readonly IncidentStep[]): void {
-    const correctedEntries = this.#entries.map((happening) => {
-      const { name, step, atMs } = happening;
+    const correctedEntries = this.#entries.map((entry) => {
+      const { name, step, atMs } = entry;
       const matchingStep = steps.findLast(
         ({ kind, instance, timeMs }) =>
           kind === step && instance === name && timeMs <= atMs && timeMs > atMs - lagMsMax,
       );
-      return matchingStep === undefined ? happening : { ...happening, atMs: matchingStep.timeMs };
+      return matchingStep === undefined ? entry : { ...entry, atMs: matchingStep.timeMs };
     });
     this.#setEntries(correctedEntries);
   }
@@ -186,20 +186,20 @@ export class ActivityLog {
   }
 
   /** A member is cut off if it keeps asking for votes although a leader has a majority. */
-  #findCutOff(atMs: number): void {
+  #detectPartitions(atMs: number): void {
     const respondingMembers = [...this.#members.values()].filter(({ name }) => !this.#outages.has(name));
     const leader = respondingMembers.find(({ role, term }) => role === 'leader' && term === this.#term)?.name;
     const voters = this.#members.get(leader ?? '')?.voters ?? [...this.#members.keys()];
     const followers = respondingMembers.filter((member) => member.leader === leader && voters.includes(member.name));
     const hasMajority = 2 * followers.length > voters.length;
-    for (const { name, role, leader: followed } of respondingMembers) {
+    for (const { name, role, leader: knownLeader } of respondingMembers) {
       const preVotingMs = this.#preVotingSinceMs.get(name) ?? atMs;
       if (role === 'preCandidate' && hasMajority) {
         this.#preVotingSinceMs.set(name, preVotingMs);
         if (atMs - preVotingMs < partitionedAfterMs || this.#partitionedMembers.has(name)) continue;
         this.#partitionedMembers.add(name);
         this.add({ atMs: preVotingMs, name, text: 'is cut off from the leader', tone: 'warn' });
-      } else if (followed !== '') {
+      } else if (knownLeader !== '') {
         this.#preVotingSinceMs.delete(name);
         if (this.#partitionedMembers.delete(name)) this.add({ atMs, name, text: 'has a leader again', tone: 'good' });
       }
@@ -228,14 +228,14 @@ export class ActivityLog {
     if (state === 'down' || state === 'silent') {
       if (state === before?.state) return;
       const atMs = outage?.atMs ?? sinceMs;
-      const happening: ActivityEntry =
+      const entry: ActivityEntry =
         state === 'down'
           ? { atMs, name, text: 'is down', tone: 'bad' }
           : { atMs, name, text: 'is not responding', tone: 'warn' };
       // An unresponsive component turned out to be down, so replace the previous message.
       this.#entries = this.#entries.filter((other) => other !== outage);
-      this.#outages.set(name, happening);
-      this.add(happening);
+      this.#outages.set(name, entry);
+      this.add(entry);
     } else if (outage !== undefined) {
       this.#outages.delete(name);
       const atMs = Math.max(sinceMs, outage.atMs);

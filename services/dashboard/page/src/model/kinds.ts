@@ -22,6 +22,6 @@ const patterns: readonly (readonly [RegExp, MessageGroup])[] = [
   [/^kubelet\./, 'node'],
 ];
 
-export function groupOf(kind: string): MessageGroup {
+export function messageGroupOf(kind: string): MessageGroup {
   return patterns.find(([pattern]) => pattern.test(kind))?.[1] ?? 'other';
 }

@@ -98,7 +98,7 @@ interface Parts extends MachineContents {
  * Returns the layout with the largest scale at which it fits into the frame. The layout may overflow
  * vertically, but never horizontally.
  */
-export function fittedLayout(contents: Contents, frame: Size): { layout: Layout; scale: number } {
+export function fitLayout(contents: Contents, frame: Size): { layout: Layout; scale: number } {
   const isCompact =
     frame.width < compactLimits.widthMax &&
     contents.show !== undefined &&
@@ -188,7 +188,7 @@ function partsOf({
   names,
   show,
   rows,
-  hasVisitors = false,
+  hasVisitors: hasExternalClients = false,
   hasOtherNodes,
   foreignNodes = [],
 }: Contents): Omit<Parts, 'isCompact'> {
@@ -197,20 +197,20 @@ function partsOf({
   if (showsNodes(show)) {
     // Sort kubelets and kube-proxies first, so that the boxes appear in node order.
     const ordered = names.toSorted((a, b) => Number(isGuest(a)) - Number(isGuest(b)));
-    const homes = new Map(ordered.map((name) => [name, machineNameOf(name, names)]));
+    const machineByComponent = new Map(ordered.map((name) => [name, machineNameOf(name, names)]));
     for (const machine of new Set([
-      ...homes.values(),
+      ...machineByComponent.values(),
       ...foreignNodes,
       hasOtherNodes ? otherNodes : undefined,
     ]))
       if (machine !== undefined)
         cardsByMachine.set(
           machine,
-          visibleNames.filter((name) => homes.get(name) === machine),
+          visibleNames.filter((name) => machineByComponent.get(name) === machine),
         );
   }
   if (cardsByMachine.size === 0 && rows?.length) cardsByMachine.set(noMachine, []);
-  const balancer = hasVisitors && visibleNames.includes(balancerName) ? balancerName : undefined;
+  const balancer = hasExternalClients && visibleNames.includes(balancerName) ? balancerName : undefined;
   const lowerNames = new Set([balancer, ...[...cardsByMachine.values()].flat()]);
   // Without the apiservers, an idle load balancer would be alone in the upper part.
   const upperNames = visibleNames.filter(
@@ -222,7 +222,7 @@ function partsOf({
   return {
     cardsByMachine,
     rows,
-    hasVisitors,
+    hasExternalClients,
     balancer,
     hasLargePods: false,
     inZone: (zone) => upperNames.filter((_name, index) => zones[index] === zone),

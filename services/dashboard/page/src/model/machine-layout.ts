@@ -41,7 +41,7 @@ export interface MachineContents {
   /** Undefined in a recording, which has no pods. */
   readonly rows: readonly RowShape[] | undefined;
   /** Whether the card for external clients is drawn. */
-  readonly hasVisitors: boolean;
+  readonly hasExternalClients: boolean;
   /** The load balancer, which stands between the external clients and the machines. */
   readonly balancer: string | undefined;
   readonly hasLargePods: boolean;
@@ -95,7 +95,7 @@ const stretchedStyles = [
 const podGap = 6;
 const machineWidthMin = 2 * (cardWidthMin + padding) + gap;
 
-const gutterOf = ({ rows }: MachineContents) => (rows?.some(({ heads }) => heads > 0) ? gutterWidth : 0);
+const gutterWidthOf = ({ rows }: MachineContents) => (rows?.some(({ heads }) => heads > 0) ? gutterWidth : 0);
 
 function widthMinOf({ isCompact, hasLargePods, cardsByMachine, rows = [] }: MachineContents): number {
   const needsRoom =
@@ -108,23 +108,23 @@ function widthMinOf({ isCompact, hasLargePods, cardsByMachine, rows = [] }: Mach
 /** Returns the width that the gutter and up to `machinesMax` machines need. */
 export function machinesWidth(contents: MachineContents, machinesMax: number): number {
   const count = Math.max(1, Math.min(machinesMax, contents.cardsByMachine.size));
-  return 2 * margin + gutterOf(contents) + count * (widthMinOf(contents) + gap);
+  return 2 * margin + gutterWidthOf(contents) + count * (widthMinOf(contents) + gap);
 }
 
 /** Lays out the machines in the space below `top`. */
 export function machineLayout(contents: MachineContents, top: number, room: Size): MachineLayout {
-  const { cardsByMachine, rows, hasVisitors, balancer } = contents;
+  const { cardsByMachine, rows, hasExternalClients, balancer } = contents;
   const { left, width, perTier } = layOutColumns(contents, room.width);
   const allMachines = [...cardsByMachine].map(([name, cards]) => ({ name, cards: placeCards(cards, width) }));
   const tiers = Math.ceil(allMachines.length / perTier);
   const isBare = cardsByMachine.has(noMachine);
   const spare = rows === undefined || isBare ? 0 : (room.height - margin - top) / tiers - channelHeight;
-  const entrance = { x: left, y: top + channelHeight + padding, width: headerWidth, height: cardHeight };
-  const visitors = hasVisitors
-    ? { ...entrance, y: entrance.y + (balancer ? cardHeight + gap : 0) }
+  const entranceBox = { x: left, y: top + channelHeight + padding, width: headerWidth, height: cardHeight };
+  const visitors = hasExternalClients
+    ? { ...entranceBox, y: entranceBox.y + (balancer ? cardHeight + gap : 0) }
     : undefined;
   const places: Placed[] = balancer
-    ? [{ name: balancer, zone: 'machine', railX: left + headerWidth / 2, ...entrance }]
+    ? [{ name: balancer, zone: 'machine', railX: left + headerWidth / 2, ...entranceBox }]
     : [];
   const [machines, bands]: [Machine[], Band[]] = [[], []];
   for (let tier = 0; tier < tiers; tier += 1) {
@@ -138,11 +138,11 @@ export function machineLayout(contents: MachineContents, top: number, room: Size
     const height =
       Math.max(bandBottoms.at(-1) ?? bandsY + (rows ? emptyHeight : 0), y + (tiers === 1 ? spare : 0)) - y;
     const boxes = tierNodes.map(({ name, cards }, index): Machine => {
-      const x = left + gutterOf(contents) + index * (width + gap);
+      const x = left + gutterWidthOf(contents) + index * (width + gap);
       for (const card of cards) places.push({ ...card, x: x + card.x, y: y + card.y, railX: x + card.railX });
       return { name, x, y, width, height, cardsHeight };
     });
-    const bandWidth = gutterOf(contents) + tierNodes.length * (width + gap) - gap - 4;
+    const bandWidth = gutterWidthOf(contents) + tierNodes.length * (width + gap) - gap - 4;
     machines.push(...boxes);
     for (const shape of shapes) bands.push({ x: left, width: bandWidth, machines: boxes, ...shape });
   }
@@ -151,12 +151,12 @@ export function machineLayout(contents: MachineContents, top: number, room: Size
 
 function layOutColumns(contents: MachineContents, roomWidth: number) {
   const count = Math.max(1, contents.cardsByMachine.size);
-  const widthFrom = (left: number) => roomWidth - left - gutterOf(contents) - margin + gap;
-  const fitting = (left: number) =>
+  const widthFrom = (left: number) => roomWidth - left - gutterWidthOf(contents) - margin + gap;
+  const machinesThatFit = (left: number) =>
     Math.max(1, Math.floor(widthFrom(left) / (widthMinOf(contents) + gap) + 1e-6));
   // Links reach the lower tiers along the left edge.
-  const left = count <= fitting(margin) ? margin : margin + gap;
-  const perTier = Math.ceil(count / Math.ceil(count / fitting(left)));
+  const left = count <= machinesThatFit(margin) ? margin : margin + gap;
+  const perTier = Math.ceil(count / Math.ceil(count / machinesThatFit(left)));
   const width = widthFrom(left) / perTier - gap;
   if (!contents.cardsByMachine.has(noMachine)) return { left, width, perTier };
   const lengths = (contents.rows ?? []).map((row) => {

@@ -70,14 +70,14 @@ export class Playback {
   }
 
   /** Returns the etcd leader and the active instances at a wall-clock time. */
-  elected(atMs: number): string[] {
+  leadersAt(atMs: number): string[] {
     return this.statesAt(atMs - this.wallClockMs(0))
       .filter(({ role, state }) => responsiveStates.has(state) && (role === 'leader' || role === 'active'))
       .map(({ name }) => name);
   }
 
   /** Returns the faults with their states at this moment. Later faults are left out. */
-  faults(t: number): readonly RecordedFault[] {
+  faultsAt(t: number): readonly RecordedFault[] {
     const byId = new Map<string, RecordedFault>();
     for (const { value } of this.#faults.slice(0, lastAt(this.#faults, t) + 1)) byId.set(value.id, value);
     return [...byId.values()];
@@ -88,14 +88,14 @@ export class Playback {
     return this.#faults.map(({ t, value }) => ({ t, text: `${value.text}: ${value.state}` }));
   }
 
-  /** Returns the messages after `fromT` up to `toT`, counted by link and kind. */
-  flows(fromT: number, toT: number): PlaybackFlow[] {
+  /** Returns the messages after `fromMs` up to `toT`, counted by link and kind. */
+  flowsBetween(fromMs: number, toT: number): PlaybackFlow[] {
     const flowsByKey = new Map<
       string,
       { from: string; to: string; kind: string; messages: number; bytes: number }
     >();
-    for (const { kind, bytes, ...ends } of this.messages(fromT, toT)) {
-      const [from, to] = [this.endOf(ends.from), this.endOf(ends.to)];
+    for (const { kind, bytes, ...ends } of this.messages(fromMs, toT)) {
+      const [from, to] = [this.diagramNameOf(ends.from), this.diagramNameOf(ends.to)];
       const key = `${from}|${to}|${kind}`;
       const flow = flowsByKey.get(key) ?? { from, to, kind, messages: 0, bytes: 0 };
       flow.messages += 1;
@@ -105,13 +105,13 @@ export class Playback {
     return [...flowsByKey.values()];
   }
 
-  messages(fromT: number, toT: number): MessageRecord[] {
-    const firstIndex = lastAt(this.#messages, fromT) + 1;
+  messages(fromMs: number, toT: number): MessageRecord[] {
+    const firstIndex = lastAt(this.#messages, fromMs) + 1;
     return this.#messages.slice(firstIndex, lastAt(this.#messages, toT) + 1).map(({ value }) => value);
   }
 
   /** Returns the name in the diagram: every sender or receiver that is not a component is a client. */
-  endOf(name: string): string {
+  diagramNameOf(name: string): string {
     return this.#componentNames.has(name) ? name : 'client';
   }
 

@@ -33,7 +33,7 @@ export class PodMoves {
     const currentPods = new Map(pods.map((pod) => [pod.uid, pod]));
     this.#previousPods = currentPods;
     if (previousPods === undefined) return [];
-    this.#findLost(previousPods, currentPods, nowMs);
+    this.#updateLostPods(previousPods, currentPods, nowMs);
     const missingCountByOwner = new Map(owners.map(({ uid, desired }) => [uid, desired]));
     for (const pod of pods) {
       const count = missingCountByOwner.get(pod.owner);
@@ -55,7 +55,7 @@ export class PodMoves {
     });
   }
 
-  #findLost(previousPods: ReadonlyMap<string, PodCell>, currentPods: ReadonlyMap<string, PodCell>, nowMs: number): void {
+  #updateLostPods(previousPods: ReadonlyMap<string, PodCell>, currentPods: ReadonlyMap<string, PodCell>, nowMs: number): void {
     for (const [uid, entry] of this.#lost) {
       if (previousPods.has(uid)) entry.seenMs = nowMs;
       else if (nowMs - entry.seenMs > replaceableMs) this.#lost.delete(uid);

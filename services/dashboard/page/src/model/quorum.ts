@@ -48,10 +48,10 @@ export function quorumAt(history: RaftHistory, atMs: number, configuredMembers: 
   const voters = votersOf(members);
   const needed = Math.floor(voters.length / 2) + 1;
   const missingVoters = voters.filter((voter) => !statuses.some(({ name }) => name === voter));
-  const down = configuredMembers.filter(({ name, state }) => state === 'down' && voters.includes(name));
+  const downVoters = configuredMembers.filter(({ name, state }) => state === 'down' && voters.includes(name));
   const learners = statuses.filter(({ role }) => role === 'learner').length;
   const counts = { voters: voters.length, needed, learners, missingVoters };
-  if (down.length > 0 && voters.length - down.length < needed) return { state: 'lost', ...counts };
+  if (downVoters.length > 0 && voters.length - downVoters.length < needed) return { state: 'lost', ...counts };
   const hasMajority = voters.length - missingVoters.length >= needed;
   const isAwaited = configuredMembers.some(({ name, state }) => state === 'running' && missingVoters.includes(name));
   if (statuses.length === 0 || (isAwaited && !hasMajority)) return { state: 'unknown', ...counts };

@@ -62,7 +62,7 @@ export class RaftHistory {
     this.#members.set(name, samples);
     const isNew = previousSample === undefined ? status?.role === 'learner' : previousSample.isRemoved;
     if (isNew) this.#addEvent({ atMs, member: name, text: `joins as ${status?.role}`, tone: 'plain' });
-    else if (previousSample !== undefined) this.#addEvent(eventOf(atMs, name, previousSample.status, status));
+    else if (previousSample !== undefined) this.#addEvent(describeTransition(atMs, name, previousSample.status, status));
   }
 
   /**
@@ -134,11 +134,11 @@ export class RaftHistory {
 
   /** Returns for how long no responding member has known a leader, within the stored history. */
   leaderlessMs(atMs: number): number {
-    const endsMs = [...this.#members.values()].map((samples) => {
+    const leaderLostTimesMs = [...this.#members.values()].map((samples) => {
       const index = samples.findLastIndex((sample) => sample.atMs <= atMs && sample.status?.leader);
       return Math.min(atMs, samples[index + 1]?.atMs ?? atMs);
     });
-    return endsMs.length === 0 ? 0 : atMs - Math.max(...endsMs);
+    return leaderLostTimesMs.length === 0 ? 0 : atMs - Math.max(...leaderLostTimesMs);
   }
 
   timerAt(name: string, atMs: number): RaftElectionTimer | undefined {
@@ -186,7 +186,7 @@ export function roleText(role: string): string {
   return role === 'preCandidate' ? 'pre-candidate' : role;
 }
 
-function eventOf(
+function describeTransition(
   atMs: number,
   member: string,
   before: RaftMemberStatus | undefined,

@@ -115,7 +115,7 @@ function toBus(card: Placed, lane: Lane, layout: Layout): Point[] {
     case 'store': {
       const [api] = inZone(layout, 'api');
       const corridor = { x: (api?.x ?? card.x) - 7, y: api?.y ?? busY };
-      return [...fromMember(card, corridor, layout, card.railX), { x: corridor.x, y: busY }];
+      return [...routeFromMember(card, corridor, layout, card.railX), { x: corridor.x, y: busY }];
     }
     case 'api':
       return [
@@ -131,11 +131,11 @@ function toBus(card: Placed, lane: Lane, layout: Layout): Point[] {
       ];
     }
     case 'machine':
-      return fromMachine(card, lane, layout);
+      return routeFromMachine(card, lane, layout);
   }
 }
 
-function fromMachine(card: Placed, lane: Lane, { machines }: Layout): Point[] {
+function routeFromMachine(card: Placed, lane: Lane, { machines }: Layout): Point[] {
   const channelY = (top: number) => top - channelHeight + 4 + lane.depth * (channelHeight - 6);
   const tops = machines.map(({ y }) => y);
   const cardChannelY = channelY(Math.max(...tops.filter((y) => y < card.y)));
@@ -162,12 +162,12 @@ function anchorX(from: Placed, to: Placed): number {
 function toApiserver(member: Placed, api: Placed, layout: Layout): Route {
   const top = Math.min(...inZone(layout, 'api').map(({ y }) => y));
   const startX = anchorX(member, api);
-  if (api.y === top) return fromMember(member, { x: anchorX(api, member), y: top }, layout, startX);
-  return [...fromMember(member, { x: api.railX, y: top }, layout, startX), { x: api.railX, y: api.y }];
+  if (api.y === top) return routeFromMember(member, { x: anchorX(api, member), y: top }, layout, startX);
+  return [...routeFromMember(member, { x: api.railX, y: top }, layout, startX), { x: api.railX, y: api.y }];
 }
 
 /** The link from an etcd member in the upper of two rows first goes down through the gap below it. */
-function fromMember(member: Placed, end: Point, layout: Layout, startX: number): Route {
+function routeFromMember(member: Placed, end: Point, layout: Layout, startX: number): Route {
   const bottom = member.y + member.height;
   const lowest = Math.max(...inZone(layout, 'store').map(({ y, height }) => y + height));
   const start = { x: bottom === lowest ? startX : member.railX, y: lowest };

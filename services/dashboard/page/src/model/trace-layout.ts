@@ -11,7 +11,7 @@ export interface TraceRow {
   readonly depth: number;
   readonly hasChildren: boolean;
   /** For each level above, whether it has further siblings below, so that a vertical line is needed. */
-  readonly guides: readonly boolean[];
+  readonly indentGuides: readonly boolean[];
   readonly isLast: boolean;
 }
 
@@ -55,11 +55,11 @@ function depthOf({ children }: TraceNode): number {
 /** Returns the rows of the tree, without those below `collapsedIds` spans. */
 export function flattenTree(nodes: readonly TraceNode[], collapsedIds: ReadonlySet<string>): TraceRow[] {
   const rows: TraceRow[] = [];
-  const visit = (siblings: readonly TraceNode[], depth: number, guides: readonly boolean[]) => {
+  const visit = (siblings: readonly TraceNode[], depth: number, indentGuides: readonly boolean[]) => {
     siblings.forEach(({ span, children }, index) => {
       const isLast = index === siblings.length - 1;
-      rows.push({ span, depth, hasChildren: children.length > 0, guides, isLast });
-      if (!collapsedIds.has(span.spanId)) visit(children, depth + 1, depth === 0 ? [] : [...guides, !isLast]);
+      rows.push({ span, depth, hasChildren: children.length > 0, indentGuides, isLast });
+      if (!collapsedIds.has(span.spanId)) visit(children, depth + 1, depth === 0 ? [] : [...indentGuides, !isLast]);
     });
   };
   visit(nodes, 0, []);

@@ -3,7 +3,7 @@ import { clusterNowMs } from '../cluster-clock.js';
 
 /** Timers for the views of objects. Ages use the cluster's clock; polling uses the browser's clock. */
 const tickMs = 1_000;
-const drawMs = 100;
+const renderIntervalMs = 100;
 
 export const nowMs = signal(clusterNowMs());
 
@@ -36,7 +36,7 @@ export function poll(work: () => Promise<void>, periodMs: number): () => void {
 }
 
 const pendingCallbacks = new Set<() => void>();
-let drawnMs = Number.NEGATIVE_INFINITY;
+let lastRenderAtMs = Number.NEGATIVE_INFINITY;
 
 /**
  * Schedules `work` for the next render. Repeated calls with the same function are merged. Renders are limited
@@ -47,12 +47,12 @@ export function scheduleRender(work: () => void): void {
   const isRequested = pendingCallbacks.size > 0;
   pendingCallbacks.add(work);
   if (isRequested) return;
-  const draw = () => {
-    drawnMs = performance.now();
+  const runCallbacks = () => {
+    lastRenderAtMs = performance.now();
     const callbacks = [...pendingCallbacks];
     pendingCallbacks.clear();
     for (const callback of callbacks) callback();
   };
-  if (document.hidden) later(draw, tickMs);
-  else later(() => requestAnimationFrame(draw), Math.max(0, drawnMs + drawMs - performance.now()));
+  if (document.hidden) later(runCallbacks, tickMs);
+  else later(() => requestAnimationFrame(runCallbacks), Math.max(0, lastRenderAtMs + renderIntervalMs - performance.now()));
 }

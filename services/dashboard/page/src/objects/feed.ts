@@ -224,7 +224,7 @@ export class Feed<Item extends { readonly key: string }> {
     const searchParams = new URLSearchParams([...parameters, ['kubelab.accept', tableMediaType]]);
     const socket = transport.openSocket(`${this.#options.path}?${searchParams}`);
     let opened = false;
-    let expired = false;
+    let needsRelist = false;
     this.#socket = socket;
     socket.addEventListener('open', () => {
       opened = true;
@@ -232,12 +232,12 @@ export class Feed<Item extends { readonly key: string }> {
     });
     socket.addEventListener('message', ({ data }: MessageEvent<string>) => {
       for (const line of data.split('\n'))
-        if (line !== '') expired = !this.#applyEvent(JSON.parse(line)) || expired;
-      if (expired) socket.close();
+        if (line !== '') needsRelist = !this.#applyEvent(JSON.parse(line)) || needsRelist;
+      if (needsRelist) socket.close();
     });
     socket.addEventListener('close', () => {
       if (signal.aborted) return;
-      if (opened && !expired && apiState.peek() !== 'unreachable') this.#retryLater(() => this.#watch());
+      if (opened && !needsRelist && apiState.peek() !== 'unreachable') this.#retryLater(() => this.#watch());
       else this.#retryLater(() => void this.#listAndWatch());
     });
   }
@@ -277,12 +277,12 @@ export class Feed<Item extends { readonly key: string }> {
     this.#retryMs = Math.min(retryMaxMs, 2 * this.#retryMs);
   }
 
-  readonly #draw = () => {
+  readonly #incrementVersion = () => {
     this.#version.value += 1;
   };
 
   #scheduleDraw(): void {
-    scheduleRender(this.#draw);
+    scheduleRender(this.#incrementVersion);
   }
 
   #query(): Record<string, string | undefined> {

@@ -165,7 +165,7 @@ function Rows(props: {
           : ''}
       </p>
       {rows.length === 0 ? (
-        <Empty kind={kind} filtered={total > 0} />
+        <EmptyList kind={kind} isFiltered={total > 0} />
       ) : (
         <VirtualTable
           label={kind.resource}
@@ -180,10 +180,10 @@ function Rows(props: {
   );
 }
 
-function Empty({ kind, filtered }: { readonly kind: Kind; readonly filtered: boolean }) {
+function EmptyList({ kind, isFiltered }: { readonly kind: Kind; readonly isFiltered: boolean }) {
   const { query } = route.value;
-  if (apiState.value !== 'current' && !filtered) return <Notice title={`No ${kind.resource} are known`} />;
-  const narrowed = filtered || query.has('ns') || query.has('labels');
+  if (apiState.value !== 'current' && !isFiltered) return <Notice title={`No ${kind.resource} are known`} />;
+  const narrowed = isFiltered || query.has('ns') || query.has('labels');
   return (
     <Notice title={narrowed ? `No ${kind.resource} match` : `There are no ${kind.resource} yet`}>
       {narrowed ? (

@@ -180,7 +180,7 @@ function NodeBadges({ node }: { readonly node: NodeCard }) {
   const notes = node.conditions.filter(
     ({ type, status }) => missingFeatureNotes.has(type) && status !== 'True',
   );
-  const healthy = node.conditions
+  const healthyTypes = node.conditions
     .filter((condition) => !isBad(condition) && !notes.includes(condition))
     .map(({ type }) => type);
   return (
@@ -204,9 +204,9 @@ function NodeBadges({ node }: { readonly node: NodeCard }) {
           {taintText(taint)}
         </li>
       ))}
-      {healthy.length === 0 ? null : (
-        <li class="o-faint" title={healthy.join(', ')}>
-          {unhealthyConditions.length === 0 ? 'No pressure' : `${healthy.length} other conditions are fine`}
+      {healthyTypes.length === 0 ? null : (
+        <li class="o-faint" title={healthyTypes.join(', ')}>
+          {unhealthyConditions.length === 0 ? 'No pressure' : `${healthyTypes.length} other conditions are fine`}
         </li>
       )}
     </ul>
@@ -230,9 +230,9 @@ function Meter(props: {
   const { title, amounts, format } = props;
   const share = shareOf(amounts.requested, amounts.used, amounts.allocatable);
   const summary = `${format(amounts.requested)} requested${amounts.used === undefined ? '' : `, ${format(amounts.used)} used`}`;
-  const full = `${format(amounts.allocatable)} allocatable of ${format(amounts.capacity)}; limits add up to ${format(amounts.limit)}`;
+  const tooltip = `${format(amounts.allocatable)} allocatable of ${format(amounts.capacity)}; limits add up to ${format(amounts.limit)}`;
   return (
-    <div class="o-meter" title={full}>
+    <div class="o-meter" title={tooltip}>
       <div class="o-meter-head">
         <h3>{title}</h3>
         <span class={share.over ? 'o-bad' : 'muted'}>{summary}</span>
@@ -244,7 +244,7 @@ function Meter(props: {
         min={0}
         max={amounts.allocatable}
         value={amounts.requested}
-        aria-label={`${title}: ${summary}, ${full}`}
+        aria-label={`${title}: ${summary}, ${tooltip}`}
       />
       <div class="o-track" aria-hidden="true">
         <div

@@ -2,7 +2,7 @@ import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, json } from '../api.js';
 import { ObjectFaults } from '../live/chaos/fault-buttons.js';
-import { go, link, route, setQuery } from '../router.js';
+import { navigate, link, route, setQuery } from '../router.js';
 import { ConditionList } from './conditions.js';
 import { apiVersionOf, kindKey, pathOf } from './model/kinds.js';
 import type { ObjectRef } from './model/place.js';
@@ -20,7 +20,7 @@ import { useObject } from './use-object.js';
 /** Shows one object live: its content, its Events, and its owners and dependents. */
 export function ObjectView(objectRef: ObjectRef) {
   const { kind, namespace, name } = objectRef;
-  const { object, error, deleted } = useObject(pathOf(kind, { namespace, name }), kind, objectRef);
+  const { object, error, isDeleted } = useObject(pathOf(kind, { namespace, name }), kind, objectRef);
   const isPod = kind.group === '' && kind.resource === 'pods';
   const isNode = kind.group === '' && kind.resource === 'nodes';
   const tabs = [
@@ -44,21 +44,21 @@ export function ObjectView(objectRef: ObjectRef) {
   if (error !== undefined && object === undefined)
     return (
       <>
-        <ObjectHeader objectRef={objectRef} object={undefined} deleted={false} />
+        <ObjectHeader objectRef={objectRef} object={undefined} isDeleted={false} />
         <ErrorNotice error={error} subject={`${kind.kind} ${name}`} />
       </>
     );
   if (object === undefined) return <Spinner subject={name} />;
   return (
     <div class="o-object">
-      <ObjectHeader objectRef={objectRef} object={object} deleted={deleted} />
-      {(isPod || isNode) && !deleted ? <ObjectFaults namespace={namespace} name={name} /> : null}
+      <ObjectHeader objectRef={objectRef} object={object} isDeleted={isDeleted} />
+      {(isPod || isNode) && !isDeleted ? <ObjectFaults namespace={namespace} name={name} /> : null}
       <ConditionList object={object} />
       <Tabs label={`About ${name}`} tabs={tabs} current={tab} onChange={(id) => setQuery({ tab: id })} />
       <section class="o-panel" id="tab-panel" role="tabpanel" aria-labelledby={`tab-${tab}`}>
         {tab === 'status' ? <PodStatusTab object={object} /> : null}
         {tab === 'endpoints' ? <EndpointsTab namespace={namespace} name={name} /> : null}
-        {tab === 'yaml' ? <YamlTab objectRef={objectRef} object={object} deleted={deleted} /> : null}
+        {tab === 'yaml' ? <YamlTab objectRef={objectRef} object={object} isDeleted={isDeleted} /> : null}
         {tab === 'events' ? <EventsTab object={object} /> : null}
         {tab === 'tree' ? <TreeTab object={object} /> : null}
         {tab === 'logs' ? <LogsTab pod={object} /> : null}
@@ -71,9 +71,9 @@ export function ObjectView(objectRef: ObjectRef) {
 function ObjectHeader(props: {
   readonly objectRef: ObjectRef;
   readonly object: JsonObject | undefined;
-  readonly deleted: boolean;
+  readonly isDeleted: boolean;
 }) {
-  const { objectRef, object, deleted } = props;
+  const { objectRef, object, isDeleted } = props;
   const { kind, namespace, name } = objectRef;
   const [isConfirming, setConfirming] = useState(false);
   const metadata = isObject(object?.metadata) ? object.metadata : {};
@@ -89,8 +89,8 @@ function ObjectHeader(props: {
       </nav>
       <div class="view-head">
         <h1>{name}</h1>
-        {deleted ? <span class="badge badge-bad">Deleted</span> : null}
-        {!deleted && typeof metadata.deletionTimestamp === 'string' ? (
+        {isDeleted ? <span class="badge badge-bad">Deleted</span> : null}
+        {!isDeleted && typeof metadata.deletionTimestamp === 'string' ? (
           <span class="badge badge-warn">Terminating</span>
         ) : null}
         <span class="muted">
@@ -111,7 +111,7 @@ function ObjectHeader(props: {
             Why this node?
           </a>
         ) : null}
-        {object !== undefined && !deleted && kind.verbs.includes('delete') ? (
+        {object !== undefined && !isDeleted && kind.verbs.includes('delete') ? (
           <button type="button" class="button button-danger" onClick={() => setConfirming(true)}>
             Delete
           </button>
@@ -144,7 +144,7 @@ function DeleteDialog(props: {
       setError(failure instanceof Error ? failure : new Error(String(failure)));
       throw failure;
     });
-    if (kind.resource !== 'pods') go(listLink(kind, { ns: kind.namespaced ? namespace : '' }));
+    if (kind.resource !== 'pods') navigate(listLink(kind, { ns: kind.namespaced ? namespace : '' }));
   };
   return (
     <Dialog

@@ -171,11 +171,11 @@ export function Age({ since }: { readonly since: number }) {
 export function PodCells({ pods, max = 400 }: { readonly pods: readonly PodCell[]; readonly max?: number }) {
   const previousPods = useRef(pods);
   if (!areSame(previousPods.current, pods)) previousPods.current = pods;
-  const drawn = previousPods.current;
+  const stablePods = previousPods.current;
   return useMemo(
     () => (
       <ul class="o-cells">
-        {drawn.slice(0, max).map((pod) => {
+        {stablePods.slice(0, max).map((pod) => {
           const label = `${pod.name}: ${pod.status}${pod.restarts > 0 ? `, ${pluralize(pod.restarts, 'restart')}` : ''}`;
           const className = `o-cell o-tone-${pod.tone}`;
           return (
@@ -186,10 +186,10 @@ export function PodCells({ pods, max = 400 }: { readonly pods: readonly PodCell[
             </li>
           );
         })}
-        {drawn.length > max ? <li class="o-cells-more">and {drawn.length - max} more</li> : null}
+        {stablePods.length > max ? <li class="o-cells-more">and {stablePods.length - max} more</li> : null}
       </ul>
     ),
-    [drawn, max],
+    [stablePods, max],
   );
 }
 

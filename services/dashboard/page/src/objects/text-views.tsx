@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks';
 import { pluralize } from '../model/format.js';
-import { diffLines, fold } from './model/line-diff.js';
+import { diffLines, foldUnchanged } from './model/line-diff.js';
 
 /** Splits a YAML line into its indentation, its key with the colon, and its value. */
 const yamlFieldPattern = /^(\s*(?:- )*)((?:"[^"]*"|[^\s"'#][^:]*?):)(?= |$)(.*)$/;
@@ -49,7 +49,7 @@ export function DiffText(props: {
   readonly contextLines?: number;
 }) {
   const { before, after, contextLines = 3 } = props;
-  const lines = useMemo(() => fold(diffLines(before, after), contextLines), [before, after, contextLines]);
+  const lines = useMemo(() => foldUnchanged(diffLines(before, after), contextLines), [before, after, contextLines]);
   const addedCount = lines.filter(({ kind }) => kind === 'added').length;
   const removed = lines.filter(({ kind }) => kind === 'removed').length;
   if (addedCount + removed === 0) return <p class="o-note">There is no difference.</p>;

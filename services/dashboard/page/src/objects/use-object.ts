@@ -9,7 +9,7 @@ export interface ObjectState {
   readonly object: JsonObject | undefined;
   readonly error: Error | undefined;
   /** The object was deleted. `object` contains its last state. */
-  readonly deleted: boolean;
+  readonly isDeleted: boolean;
 }
 
 interface KeyedObject {
@@ -42,11 +42,11 @@ export function useObject(
   const state = feed?.state.value ?? { kind: 'loading' };
   const object = item?.object ?? lastSeenObject;
   if (state.kind === 'last-known' && object === undefined)
-    return { object, error: new Error('it is not among the last known objects'), deleted: false };
+    return { object, error: new Error('it is not among the last known objects'), isDeleted: false };
   const isGone = state.kind === 'live' && item === undefined;
   if (isGone && object === undefined)
-    return { object, error: new Error(`there is no ${kind.kind} called ${name}`), deleted: true };
-  return { object, error: state.kind === 'broken' ? state.error : undefined, deleted: isGone };
+    return { object, error: new Error(`there is no ${kind.kind} called ${name}`), isDeleted: true };
+  return { object, error: state.kind === 'broken' ? state.error : undefined, isDeleted: isGone };
 }
 
 /** Keeps the row's whole object, which includes kind and apiVersion, under the row's key. */

@@ -180,7 +180,7 @@ function rowIndexAfterKey(key: string, index: number, count: number, page: numbe
   return nextIndex === undefined || count === 0 ? undefined : Math.max(0, Math.min(count - 1, nextIndex));
 }
 
-const good = /^(Running|Ready|Active|Bound|Completed|Complete|Available|True|Established|Succeeded)$/;
+const healthyStatus = /^(Running|Ready|Active|Bound|Completed|Complete|Available|True|Established|Succeeded)$/;
 const failedStatus = /BackOff|Err|Fail|Error|NotReady|Evicted|OOM|Lost|Unknown/;
 const waitingStatus =
   /^(Pending|ContainerCreating|PodInitializing|Terminating|Init:.*|.*SchedulingDisabled.*|Released)$/;
@@ -191,7 +191,7 @@ function cellClass(column: Column, text: string): string {
   if (!/^(Status|State|Phase)$/.test(column.name)) return column.name === 'Name' ? 'o-name' : '';
   if (failedStatus.test(text)) return 'o-bad';
   if (waitingStatus.test(text)) return 'o-warn';
-  return good.test(text) ? 'o-good' : '';
+  return healthyStatus.test(text) ? 'o-good' : '';
 }
 
 /**

@@ -75,12 +75,12 @@ function Decisions({ pod }: { readonly pod: string }) {
   const [error, setError] = useState('');
   const [attemptIndex, setAt] = useState(0);
   const schedulers = schedulerNames();
-  const fail = (failure: unknown) => setError(messageOf(failure));
+  const showError = (failure: unknown) => setError(messageOf(failure));
   useEffect(() => {
     setDryRunDecision(undefined);
     setAt(0);
     setError('');
-    readDecisions(schedulers, pod).then(setDecisions, fail);
+    readDecisions(schedulers, pod).then(setDecisions, showError);
   }, [pod, schedulers.join()]);
   const queryNow = async () => {
     const [namespace = '', name = ''] = pod.split('/');
@@ -125,7 +125,7 @@ function Decisions({ pod }: { readonly pod: string }) {
             </select>
           </label>
         ) : null}
-        <button type="button" class="button" onClick={() => void queryNow().catch(fail)}>
+        <button type="button" class="button" onClick={() => void queryNow().catch(showError)}>
           Try again now
         </button>
         <a href={`${podLink(pod.split('/')[0] ?? '', pod.split('/')[1] ?? '')}`}>Open the pod</a>

@@ -219,8 +219,8 @@ async function readRevisions({ kind, namespace, uid }: Workload): Promise<Revisi
   const revisions = owned.map((item) => {
     const annotation = item.metadata.annotations?.['deployment.kubernetes.io/revision'];
     const number = Number(kind === 'Deployment' ? annotation : item.revision) || 0;
-    const holder = kind === 'Deployment' ? item.spec : isObject(item.data) ? item.data.spec : undefined;
-    const template = isObject(holder) ? holder.template : undefined;
+    const workloadSpec = kind === 'Deployment' ? item.spec : isObject(item.data) ? item.data.spec : undefined;
+    const template = isObject(workloadSpec) ? workloadSpec.template : undefined;
     return { number, images: isObject(template) ? imagesOf(template) : [], object: { ...item } };
   });
   return revisions.sort((a, b) => b.number - a.number).slice(1);

@@ -23,7 +23,7 @@ let transcript = new Transcript();
 export function startTab(buildHash: string): Promise<void> {
   const { initialState, handover } = chooseInitialState();
   const site = loadSite(buildHash).catch((error: unknown) =>
-    fail(`The labs could not be loaded: ${String(error)}`),
+    markFailed(`The labs could not be loaded: ${String(error)}`),
   );
   const withSite = (send: (loaded: Site) => void) => void site.then((loaded) => loaded && send(loaded));
   const transport = new WorkerTransport((message) => withSite(() => workers.active.post(message)));
@@ -44,7 +44,7 @@ export function startTab(buildHash: string): Promise<void> {
     const moment = await transport.remote('moment')(toMs);
     workers.rewind(toMs);
     startCluster({ moment, paused: true, speed: time.peek().speed });
-    forgetRun(transport, toMs);
+    resetForRewind(transport, toMs);
     reportVisibility();
   };
   startCluster(initialState);
@@ -52,7 +52,7 @@ export function startTab(buildHash: string): Promise<void> {
   replaceTransport(transport);
   tab.value = tabOf(transport, rewind);
   document.addEventListener('visibilitychange', reportVisibility);
-  if (workersOutliveReloads) handOverAtReload(workers);
+  if (workersOutliveReloads) keepWorkersAcrossReload(workers);
   addEventListener('hashchange', () => {
     // The user has pasted a shared link into the address bar. Reload to replay that run.
     if (route.peek().query.has('moment')) location.reload();
@@ -63,16 +63,16 @@ export function startTab(buildHash: string): Promise<void> {
   });
 }
 
-function handOverAtReload(workers: Workers): void {
+function keepWorkersAcrossReload(workers: Workers): void {
   addEventListener('pagehide', () => {
     // Workers that have failed or do not respond are not handed over.
-    if (phase.peek().type === 'ready') saveHandover(workers.handover());
+    if (phase.peek().type === 'ready') saveHandover(workers.createHandover());
   });
   // The workers may have exited while this page was in the back/forward cache.
   addEventListener('pageshow', ({ persisted }) => persisted && location.reload());
 }
 
-function forgetRun(transport: WorkerTransport, toMs: number): void {
+function resetForRewind(transport: WorkerTransport, toMs: number): void {
   phase.value = { type: 'replaying', doneMs: 0, totalMs: toMs };
   inputs.value = [];
   transcript = new Transcript();
@@ -90,7 +90,7 @@ function whenReady(): Promise<void> {
   return new Promise((resolve) => phase.subscribe(({ type }) => type === 'ready' && resolve()));
 }
 
-function fail(message: string): undefined {
+function markFailed(message: string): undefined {
   phase.value = { type: 'failed', message };
 }
 
@@ -138,7 +138,7 @@ function tabOf(transport: WorkerTransport, rewind: Tab['rewind']): Tab {
     files: transport.remote('files'),
     saveFile: transport.remote('saveFile'),
     openStreams: transport.remote('openStreams'),
-    followShell: (listener) => transcript.follow(listener),
+    followShell: (listener) => transcript.subscribe(listener),
     link: async () => urlOf(await moment()),
     rewind,
     startOver,

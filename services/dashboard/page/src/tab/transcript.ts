@@ -20,7 +20,7 @@ export class Transcript {
     for (const listener of this.#listeners) listener(event);
   }
 
-  follow(listener: (event: ShellEvent) => void): () => void {
+  subscribe(listener: (event: ShellEvent) => void): () => void {
     for (const event of this.#events) listener(event);
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);

@@ -64,7 +64,7 @@ export class Workers {
     }
   }
 
-  handover(): Handover {
+  createHandover(): Handover {
     const spares = this.#spares.map(({ worker, atMs }) => ({ name: worker.name, atMs }));
     return { active: this.active.name, spares };
   }

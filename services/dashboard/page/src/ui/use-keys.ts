@@ -6,7 +6,7 @@ import { useLayoutEffect } from 'preact/hooks';
  */
 export function useKeys(actions: Readonly<Record<string, (() => void) | undefined>>): void {
   useLayoutEffect(() => {
-    const handle = (event: KeyboardEvent) => {
+    const onKeyDown = (event: KeyboardEvent) => {
       const { key, target } = event;
       if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
       if (target instanceof Element && target.closest('input, textarea, select, dialog') !== null) return;
@@ -15,7 +15,7 @@ export function useKeys(actions: Readonly<Record<string, (() => void) | undefine
       event.preventDefault();
       action();
     };
-    addEventListener('keydown', handle);
-    return () => removeEventListener('keydown', handle);
+    addEventListener('keydown', onKeyDown);
+    return () => removeEventListener('keydown', onKeyDown);
   });
 }

@@ -7,7 +7,7 @@ import { effectiveTheme } from '../theme.js';
 import { useSize } from '../ui/use-size.js';
 import type { Period } from './model/address.js';
 import { type Chart, type Mark, valuesAt, valueText } from './model/charts.js';
-import { timeRangeOf, createPlot, dataOf, swatchOf } from './plot.js';
+import { timeRangeOf, createPlot, toPlotData, swatchOf } from './plot.js';
 
 /** The cursor's tooltip shows this many of the highest values. */
 const tooltipValuesMax = 8;
@@ -15,7 +15,7 @@ const tooltipValuesMax = 8;
 /** The time at which all charts show their values, and the chart that the user points at. */
 export interface Cursor {
   readonly timeMs: number;
-  readonly figure: Chart['figure'];
+  readonly metric: Chart['metric'];
 }
 
 interface Props {
@@ -24,7 +24,7 @@ interface Props {
   readonly marks: readonly Mark[];
   readonly cursor: Signal<Cursor | undefined>;
   /** The index of the highlighted series. */
-  readonly highlighted: Signal<number | undefined>;
+  readonly highlightedSeries: Signal<number | undefined>;
   readonly onSelect: (period: Period) => void;
 }
 
@@ -41,17 +41,17 @@ function percentOf(response: UsageResponse, timeMs: number): number {
 /** One time series chart of the Usage view, with a shared cursor and markers for incidents and rollouts. */
 export function ChartCard(props: Props) {
   const { chart, response, marks } = props;
-  const { figure } = chart;
+  const { metric } = chart;
   const element = usePlot(props);
   const markStyle = ({ fromMs, toMs }: Pick<Mark, 'fromMs' | 'toMs'>) => ({
     left: `${percentOf(response, fromMs)}%`,
     right: `${100 - percentOf(response, toMs)}%`,
   });
   return (
-    <figure class="card g-chart" data-figure={figure}>
+    <figure class="card g-chart" data-figure={metric}>
       <figcaption>
-        <h2>{usageMetrics[figure].title}</h2>
-        <Highest {...props} />
+        <h2>{usageMetrics[metric].title}</h2>
+        <HighestValue {...props} />
       </figcaption>
       <div class="g-plot">
         <div class="g-over g-bands">
@@ -77,7 +77,7 @@ export function ChartCard(props: Props) {
 }
 
 function usePlot(props: Props) {
-  const { chart, response, cursor, highlighted } = props;
+  const { chart, response, cursor, highlightedSeries } = props;
   const element = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
   const latest = useRef(props);
@@ -90,7 +90,7 @@ function usePlot(props: Props) {
       width,
       getResponse: () => latest.current.response,
       onPoint: (timeMs) => {
-        cursor.value = timeMs === undefined ? undefined : { timeMs, figure: chart.figure };
+        cursor.value = timeMs === undefined ? undefined : { timeMs, metric: chart.metric };
       },
       onSelect: (period) => latest.current.onSelect(period),
     });
@@ -100,9 +100,9 @@ function usePlot(props: Props) {
       newPlot.destroy();
     };
   }, [width, effectiveTheme.value, chart.lines.map(({ series }) => series).join()]);
-  useEffect(() => plot.current?.setData(dataOf(chart, response)), [response]);
+  useEffect(() => plot.current?.setData(toPlotData(chart, response)), [response]);
   useSignalEffect(() => {
-    const series = highlighted.value;
+    const series = highlightedSeries.value;
     const index = latest.current.chart.lines.findIndex((line) => line.series === series);
     plot.current?.setSeries(index < 0 ? null : index + 1, { focus: true });
   });
@@ -111,7 +111,7 @@ function usePlot(props: Props) {
 
 /** Describes a chart for screen readers. */
 function summaryOf(chart: Chart, response: UsageResponse): string {
-  const { title, unit } = usageMetrics[chart.figure];
+  const { title, unit } = usageMetrics[chart.metric];
   const peaks = chart.lines.map(({ label, values }) => {
     const value = Math.max(...values.filter((value) => value !== null));
     return { label, value, timeMs: response.startMs + values.indexOf(value) * response.stepMs };
@@ -122,13 +122,13 @@ function summaryOf(chart: Chart, response: UsageResponse): string {
 }
 
 /** The highest value at the cursor. */
-function Highest({ chart, response, cursor }: Props) {
+function HighestValue({ chart, response, cursor }: Props) {
   const [top] = cursor.value === undefined ? [] : valuesAt(chart, pointOf(response, cursor.value.timeMs));
   if (top === undefined) return null;
   return (
     <span class="g-highest number" aria-hidden="true">
       <span class={swatchOf(top.line.series)} />
-      {valueText(usageMetrics[chart.figure].unit, top.value)}
+      {valueText(usageMetrics[chart.metric].unit, top.value)}
     </span>
   );
 }
@@ -142,7 +142,7 @@ function CursorLine({ chart, response, cursor }: Props) {
   return (
     <>
       <span class="g-cursor" style={{ left: `${percent}%` }} />
-      {cursor.value.figure === chart.figure ? (
+      {cursor.value.metric === chart.metric ? (
         <div class={`g-values ${percent > 50 ? 'g-values-left' : 'g-values-right'}`}>
           <strong>{momentText(timeMs)}</strong>
           {values.length === 0 ? <p>No sample</p> : null}
@@ -150,7 +150,7 @@ function CursorLine({ chart, response, cursor }: Props) {
             <p key={line.series}>
               <span class={swatchOf(line.series)} />
               <span class="g-name">{line.label}</span>
-              <span class="number">{valueText(usageMetrics[chart.figure].unit, value)}</span>
+              <span class="number">{valueText(usageMetrics[chart.metric].unit, value)}</span>
             </p>
           ))}
           {values.length > tooltipValuesMax ? <p>and {values.length - tooltipValuesMax} lower ones</p> : null}
@@ -165,12 +165,12 @@ function CursorLine({ chart, response, cursor }: Props) {
  * cursor.
  */
 function CursorSlider({ chart, response, cursor, label }: Props & { readonly label: string }) {
-  const { figure } = chart;
+  const { metric } = chart;
   const lastPoint = response.points - 1;
   const point = pointOf(response, cursor.value?.timeMs ?? Number.POSITIVE_INFINITY);
   const timeOf = (index: number) => response.startMs + Math.min(lastPoint, Math.max(0, index)) * response.stepMs;
   const values = valuesAt(chart, point).map(
-    ({ line, value }) => `${line.label} ${valueText(usageMetrics[figure].unit, value)}`,
+    ({ line, value }) => `${line.label} ${valueText(usageMetrics[metric].unit, value)}`,
   );
   const onKeyDown = (event: KeyboardEvent) => {
     const step = event.shiftKey ? 10 : 1;
@@ -178,7 +178,7 @@ function CursorSlider({ chart, response, cursor, label }: Props & { readonly lab
     if (event.key === 'Escape') cursor.value = undefined;
     if (nextPoint === undefined || event.altKey) return;
     event.preventDefault();
-    cursor.value = { figure, timeMs: timeOf(nextPoint) };
+    cursor.value = { metric, timeMs: timeOf(nextPoint) };
   };
   return (
     <div

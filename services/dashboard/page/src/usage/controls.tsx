@@ -2,7 +2,7 @@
 
 import { podGroupings, usageMetrics, usageScopes } from '@kubelab/history/usage';
 import { clusterNowMs } from '../cluster-clock.js';
-import { go, route, setQuery } from '../router.js';
+import { navigate, route, setQuery } from '../router.js';
 import { session } from '../session.js';
 import { DraftInput } from '../ui/draft-input.js';
 import {
@@ -44,7 +44,7 @@ const rankings = ['cpu', 'memory', 'received', 'sent', 'restarts'] as const;
 
 /** Applies the changes to the URL as a new browser history entry, so that Back undoes a zoom. */
 export function visit(changes: QueryChanges): void {
-  go(linkWith(route.peek().query, changes));
+  navigate(linkWith(route.peek().query, changes));
 }
 
 export function Scopes({ viewState }: Props) {

@@ -8,21 +8,21 @@ import { type Chart, isolatedPoints, valueText } from './model/charts.js';
 const size = { height: 150, left: 72, right: 26, top: 12, bottom: 24 };
 const colourCount = 10;
 /** Series that share a colour differ in their dashes. */
-const dashes = [[], [6, 4], [2, 3]];
+const dashPatterns = [[], [6, 4], [2, 3]];
 
 const binarySteps = Array.from({ length: 50 }, (_, power) => 2 ** power);
 const wholeSteps = [1, 10, 100, 1e3, 1e4, 1e5].flatMap((power) => [power, 2 * power, 5 * power]);
 
 /** Returns the CSS classes of a series' colour swatch in a legend. */
 export function swatchOf(series: number): string {
-  return `g-swatch g-colour-${series % colourCount} g-dash-${Math.floor(series / colourCount) % dashes.length}`;
+  return `g-swatch g-colour-${series % colourCount} g-dash-${Math.floor(series / colourCount) % dashPatterns.length}`;
 }
 
 export function timeRangeOf({ startMs, stepMs, points }: UsageResponse): Period {
   return { sinceMs: startMs, untilMs: startMs + points * stepMs };
 }
 
-export function dataOf({ lines }: Chart, { startMs, stepMs, points }: UsageResponse): uPlot.AlignedData {
+export function toPlotData({ lines }: Chart, { startMs, stepMs, points }: UsageResponse): uPlot.AlignedData {
   const times = Array.from({ length: points }, (_, point) => startMs + point * stepMs);
   return [times, ...lines.map(({ values }) => [...values])];
 }
@@ -42,7 +42,7 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
   const { chart, width, getResponse, onPoint, onSelect } = options;
   const style = getComputedStyle(element);
   const variable = (name: string) => style.getPropertyValue(name).trim();
-  const metric = usageMetrics[chart.figure];
+  const metric = usageMetrics[chart.metric];
   const axisStyle: uPlot.Axis = {
     stroke: variable('--ink-3'),
     font: `11px ${variable('--font')}`,
@@ -58,7 +58,7 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
           (value) => value ?? null,
         ),
       );
-    const dash = dashes[Math.floor(seriesIndex / colourCount) % dashes.length] ?? [];
+    const dash = dashPatterns[Math.floor(seriesIndex / colourCount) % dashPatterns.length] ?? [];
     return { label, stroke, dash, width: 1.5, points: { show: false, filter, size: 5, fill: stroke } };
   });
   const timeAt = (plot: uPlot, left: number) => plot.posToVal(left, 'x');
@@ -97,7 +97,7 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
       series: [{}, ...series],
       hooks: { setSelect: [selected] },
     },
-    dataOf(chart, getResponse()),
+    toPlotData(chart, getResponse()),
     element,
   );
   plot.over.addEventListener('pointermove', ({ offsetX }) => onPoint(timeAt(plot, offsetX)));

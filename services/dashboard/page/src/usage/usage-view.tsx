@@ -40,7 +40,7 @@ export default function UsageView() {
 function Charts({ usage }: { readonly usage: Usage }) {
   const { viewState, response, marks } = usage;
   const cursor = useSignal<Cursor | undefined>(undefined);
-  const highlighted = useSignal<number | undefined>(undefined);
+  const highlightedSeries = useSignal<number | undefined>(undefined);
   const charts = buildCharts(response, viewState);
   const { sinceMs, untilMs } = timeRangeOf(response);
   const stepText = response.stepMs < 60_000 ? `${response.stepMs / 1_000} s` : `${response.stepMs / 60_000} min`;
@@ -53,16 +53,16 @@ function Charts({ usage }: { readonly usage: Usage }) {
     );
   return (
     <>
-      <Legend usage={usage} highlighted={highlighted} />
+      <Legend usage={usage} highlightedSeries={highlightedSeries} />
       <div class="g-charts">
         {charts.map((chart) => (
           <ChartCard
-            key={chart.figure}
+            key={chart.metric}
             chart={chart}
             response={response}
             marks={marks}
             cursor={cursor}
-            highlighted={highlighted}
+            highlightedSeries={highlightedSeries}
             onSelect={(selected) => visit(periodChanges(selected, clusterNowMs()))}
           />
         ))}
@@ -75,11 +75,11 @@ function Charts({ usage }: { readonly usage: Usage }) {
   );
 }
 
-function Legend(props: { readonly usage: Usage; readonly highlighted: Signal<number | undefined> }) {
+function Legend(props: { readonly usage: Usage; readonly highlightedSeries: Signal<number | undefined> }) {
   const { viewState, response, marks } = props.usage;
   const labels = labelsOf(response);
   const highlight = (series: number | undefined) => () => {
-    props.highlighted.value = series;
+    props.highlightedSeries.value = series;
   };
   return (
     <ul class="g-legend" aria-label="Lines">

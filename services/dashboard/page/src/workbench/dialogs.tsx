@@ -15,16 +15,16 @@ const dialogs = {
   about: { title: 'This cluster runs in your browser tab', Content: About },
 };
 
-export const dialog = signal<keyof typeof dialogs | undefined>(undefined);
+export const activeDialog = signal<keyof typeof dialogs | undefined>(undefined);
 
 export function Dialog() {
   const element = useRef<HTMLDialogElement>(null);
-  useLayoutEffect(() => element.current?.showModal(), [dialog.value]);
-  if (dialog.value === undefined) return null;
-  const { title, Content } = dialogs[dialog.value];
+  useLayoutEffect(() => element.current?.showModal(), [activeDialog.value]);
+  if (activeDialog.value === undefined) return null;
+  const { title, Content } = dialogs[activeDialog.value];
   const close = () => {
     element.current?.close();
-    dialog.value = undefined;
+    activeDialog.value = undefined;
   };
   return (
     <dialog class="card tab-dialog prose" aria-label={title} ref={element} onCancel={close}>

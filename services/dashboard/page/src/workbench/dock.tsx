@@ -20,23 +20,23 @@ const paneDefinitions = {
  * message stepper.
  */
 export function Dock() {
-  const dock = useRef<HTMLElement>(null);
+  const dockRef = useRef<HTMLElement>(null);
   const isTall = useSignal(false);
   const focusRequests = useSignal(0);
-  const enter = (name: typeof pane.value) => {
+  const focusPane = (name: typeof pane.value) => {
     showPane(name);
     focusRequests.value += 1;
   };
   useLayoutEffect(() => {
-    if (focusRequests.value > 0) dock.current?.querySelector('textarea')?.focus({ preventScroll: true });
+    if (focusRequests.value > 0) dockRef.current?.querySelector('textarea')?.focus({ preventScroll: true });
   }, [focusRequests.value]);
   const isEditing = useComputed(() => runningCommand.value?.edit !== undefined).value;
   useEffect(() => {
     if (!isEditing) return undefined;
-    enter('Editor');
-    return () => enter('Terminal');
+    focusPane('Editor');
+    return () => focusPane('Terminal');
   }, [isEditing]);
-  useKeys({ t: () => enter('Terminal'), e: () => enter('Editor'), m: () => enter('Messages') });
+  useKeys({ t: () => focusPane('Terminal'), e: () => focusPane('Editor'), m: () => focusPane('Messages') });
   const activePane = pane.value;
   const Content = activePane === undefined ? undefined : paneDefinitions[activePane].Content;
   return (
@@ -44,7 +44,7 @@ export function Dock() {
       class={`dock ${isTall.value ? 'dock-tall' : ''}`}
       data-pane={activePane}
       aria-label="Tools"
-      ref={dock}
+      ref={dockRef}
     >
       <div class="dock-head">
         {panes.map((name) => (
@@ -54,7 +54,7 @@ export function Dock() {
             key={name}
             title={`Key: ${paneDefinitions[name].key}`}
             aria-expanded={activePane === name}
-            onClick={() => enter(activePane === name ? undefined : name)}
+            onClick={() => focusPane(activePane === name ? undefined : name)}
           >
             <Icon path={paneDefinitions[name].icon} size={16} />
             {name}

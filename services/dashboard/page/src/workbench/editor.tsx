@@ -4,7 +4,7 @@ import { CodeField } from './code-field.js';
 import { runCommand, runningCommand } from './shell.js';
 import { showErrorOnFailure, getCluster } from './state.js';
 
-const example = `apiVersion: apps/v1
+const exampleManifest = `apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: hello
@@ -24,7 +24,7 @@ spec:
 `;
 
 /** Valid file names. They need no quotes in a command. */
-const fileName = /^\w[\w./-]*$/;
+const fileNamePattern = /^\w[\w./-]*$/;
 
 /** Three strings: the file name, the current text, and the text when it was last opened or saved. */
 const draft = storedList(sessionStorage, 'kubelab-draft');
@@ -55,31 +55,31 @@ function CommandEditor(props: {
     unsavedEdits.set(props.edit, newText);
     setText(newText);
   };
-  const finish = (result: string | null) => showErrorOnFailure(getCluster().finishEdit(props.id, result));
+  const finishEdit = (result: string | null) => showErrorOnFailure(getCluster().finishEdit(props.id, result));
   return (
     <>
       <div class="editor-bar">
         <code class="editor-title">{props.line}</code>
-        <button type="button" class="button" onClick={() => finish(null)}>
+        <button type="button" class="button" onClick={() => finishEdit(null)}>
           Cancel
         </button>
-        <button type="button" class="button button-primary" title="Ctrl+S" onClick={() => finish(text)}>
+        <button type="button" class="button button-primary" title="Ctrl+S" onClick={() => finishEdit(text)}>
           Save and close
         </button>
       </div>
-      <CodeField text={text} onText={updateText} save={() => finish(text)} />
+      <CodeField text={text} onText={updateText} save={() => finishEdit(text)} />
     </>
   );
 }
 
 function FileEditor() {
-  const [name = 'hello.yaml', text = example, original = example] = draft.value;
+  const [name = 'hello.yaml', text = exampleManifest, original = exampleManifest] = draft.value;
   const [files, setFiles] = useState<ReadonlyMap<string, string>>(new Map());
   const load = async () => setFiles(new Map((await getCluster().files()).map((file) => [file.name, file.text])));
   useEffect(() => showErrorOnFailure(load()), []);
   const isSaved = files.get(name) === text;
   const save = async () => {
-    if (!fileName.test(name)) throw new Error('A file name may contain only letters, digits and . / - _');
+    if (!fileNamePattern.test(name)) throw new Error('A file name may contain only letters, digits and . / - _');
     if (!isSaved) await getCluster().saveFile(name, text);
     draft.value = [name, text, text];
     await load();

@@ -1,5 +1,5 @@
 import { guidePath } from '../learn/open-guide.js';
-import { dialog } from './dialogs.js';
+import { activeDialog } from './dialogs.js';
 import { runCommand, transcript } from './shell.js';
 import { showErrorOnFailure, getCluster, isPaused, pane, showPane } from './state.js';
 import { stepIntoElection } from './stepping.js';
@@ -27,6 +27,6 @@ export const guideTools = {
   transcript,
   buttons: new Map([
     ['election', { label: 'Kill the leader, and stop time', press: stepIntoElection }],
-    ['link', { label: 'Copy a link to this moment', press: () => (dialog.value = 'link') }],
+    ['link', { label: 'Copy a link to this moment', press: () => (activeDialog.value = 'link') }],
   ]),
 };

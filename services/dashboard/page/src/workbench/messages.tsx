@@ -7,9 +7,9 @@ import { raftChanges, raftHistory } from '../live/raft/history.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { describeMessage } from './model/message-words.js';
 import { showErrorOnFailure, getCluster, isPaused } from './state.js';
-import { dropNext, filter, isStepping, passed, stepToNextMessage, stepIntoElection } from './stepping.js';
+import { dropNext, messageFilter, isStepping, passed, stepToNextMessage, stepIntoElection } from './stepping.js';
 
-const filters: readonly (readonly [MessageFilter, string])[] = [
+const filterOptions: readonly (readonly [MessageFilter, string])[] = [
   ['election', 'Elections'],
   ['raft', 'Raft'],
   ['all', 'All'],
@@ -18,12 +18,12 @@ const filters: readonly (readonly [MessageFilter, string])[] = [
 export function MessageFilters() {
   return (
     <fieldset class="segments" aria-label="Messages at which to stop">
-      {filters.map(([name, title]) => (
+      {filterOptions.map(([name, title]) => (
         <button
           type="button"
           key={name}
-          aria-pressed={filter.value === name}
-          onClick={() => (filter.value = name)}
+          aria-pressed={messageFilter.value === name}
+          onClick={() => (messageFilter.value = name)}
         >
           {title}
         </button>
@@ -45,10 +45,10 @@ export function Messages() {
         {message === undefined ? <NoMessage /> : <NextMessage message={message} />}
       </div>
       <ol class="stepper-passed" aria-label="Earlier messages">
-        {passed.value.map(({ message: earlier, isDropped }) => (
-          <li key={earlier.id}>
+        {passed.value.map(({ message: earlierMessage, isDropped }) => (
+          <li key={earlierMessage.id}>
             <span class={`badge ${isDropped ? 'badge-bad' : ''}`}>{isDropped ? 'dropped' : 'delivered'}</span>{' '}
-            <OpenButton message={earlier} /> {describeMessage(earlier)[0]}
+            <OpenButton message={earlierMessage} /> {describeMessage(earlierMessage)[0]}
           </li>
         ))}
       </ol>
@@ -109,7 +109,7 @@ function NoMessage() {
   // Reading the signal re-renders this component whenever an etcd member reports its state.
   void raftChanges.value;
   const leader = raftHistory.membersAt(Number.POSITIVE_INFINITY).find(({ status }) => status?.role === 'leader');
-  const isAboutElections = filter.value === 'election' && leader !== undefined;
+  const isAboutElections = messageFilter.value === 'election' && leader !== undefined;
   if (isAboutElections && passed.value.some(({ message }) => message.kind.includes('Vote')))
     return (
       <>

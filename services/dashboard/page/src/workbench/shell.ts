@@ -24,7 +24,7 @@ export function followShell(): () => void {
 }
 
 function addToHistory(line: string): void {
-  commandHistory.value = [...commandHistory.value.filter((earlier) => earlier !== line), line].slice(
+  commandHistory.value = [...commandHistory.value.filter((earlierLine) => earlierLine !== line), line].slice(
     -historyMax,
   );
 }

@@ -10,7 +10,7 @@ import { showErrorOnFailure, getCluster, isPaused, pane, showPane } from './stat
 
 const steppedMessagesMax = 30;
 
-export const filter = signal<MessageFilter>('election');
+export const messageFilter = signal<MessageFilter>('election');
 /** The messages that were stepped through since the pause began, latest first. */
 export const passed = signal<readonly { readonly message: PendingMessage; readonly isDropped: boolean }[]>(
   [],
@@ -18,9 +18,9 @@ export const passed = signal<readonly { readonly message: PendingMessage; readon
 export const isStepping = signal(false);
 
 /** Keeps `nextMessage` up to date when the cluster is paused or resumed, or the filter changes. */
-export function followPauses(): () => void {
+export function trackNextMessage(): () => void {
   return effect(() => {
-    if (isPaused.value) showErrorOnFailure(refreshNextMessage(filter.value));
+    if (isPaused.value) showErrorOnFailure(refreshNextMessage(messageFilter.value));
     else {
       nextMessage.value = undefined;
       passed.value = [];
@@ -41,7 +41,7 @@ function recordStepped(messages: readonly PendingMessage[], isDropped: boolean):
 }
 
 /** Skips `work` while another step runs, so that a key that is held down does not pile up steps. */
-function exclusively(work: () => Promise<void>): void {
+function runExclusively(work: () => Promise<void>): void {
   showPane('Messages');
   if (isStepping.value) return;
   isStepping.value = true;
@@ -49,30 +49,30 @@ function exclusively(work: () => Promise<void>): void {
 }
 
 async function deliverNext(): Promise<void> {
-  const { delivered, pending } = await getCluster().step(filter.value);
+  const { delivered, pending } = await getCluster().step(messageFilter.value);
   recordStepped(delivered, false);
   if (isPaused.value) nextMessage.value = pending[0];
 }
 
 export function stepToNextMessage(): void {
-  exclusively(deliverNext);
+  runExclusively(deliverNext);
 }
 
 export function dropNext(): void {
   const message = nextMessage.value;
   if (message === undefined) return;
-  exclusively(async () => {
+  runExclusively(async () => {
     await getCluster().drop(message.id);
     recordStepped([message], true);
-    await refreshNextMessage(filter.value);
+    await refreshNextMessage(messageFilter.value);
     if (nextMessage.value === undefined) await deliverNext();
   });
 }
 
 /** Kills the leader, and stops at the first message of the election. */
 export function stepIntoElection(): void {
-  exclusively(async () => {
-    filter.value = 'election';
+  runExclusively(async () => {
+    messageFilter.value = 'election';
     await getCluster().pause();
     // Not awaited: the response arrives only when the cluster's time advances.
     showErrorOnFailure(inject({ kind: 'kill', target: 'leader' }, 'Kill the leader'));

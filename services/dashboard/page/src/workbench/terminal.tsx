@@ -4,7 +4,7 @@ import { queued, runningCommand, transcript } from './shell.js';
 import { showErrorOnFailure, getCluster, isPaused } from './state.js';
 
 /** The terminal scrolls to new output only while the user is within this distance of the bottom. */
-const followPixels = 40;
+const autoScrollPixels = 40;
 /**
  * If a command prints all its output within this time, the terminal scrolls to the start of that output,
  * which the user has had no time to read.
@@ -44,7 +44,7 @@ export function Terminal() {
         aria-label="Output"
         ref={screen}
         onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
-          isAtEnd.current = scrollHeight - scrollTop - clientHeight < followPixels;
+          isAtEnd.current = scrollHeight - scrollTop - clientHeight < autoScrollPixels;
         }}
         onPointerUp={({ pointerType }) => {
           if (pointerType === 'mouse' && getSelection()?.type !== 'Range') focusPrompt();

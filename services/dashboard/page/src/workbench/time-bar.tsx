@@ -2,7 +2,7 @@ import { useComputed } from '@preact/signals';
 import { stopwatchText } from '../model/format.js';
 import { Icon } from '../ui/icon.js';
 import { useKeys } from '../ui/use-keys.js';
-import { dialog } from './dialogs.js';
+import { activeDialog } from './dialogs.js';
 import { showErrorOnFailure, getCluster, isPaused } from './state.js';
 import { dropNext, stepToNextMessage } from './stepping.js';
 
@@ -28,7 +28,7 @@ export function TimeBar() {
   });
   const toggle = () => showErrorOnFailure(isPaused.value ? getCluster().resume() : getCluster().pause());
   const setSpeed = (newSpeed = speed) => showErrorOnFailure(getCluster().setSpeed(newSpeed));
-  const dialogOpener = (name: typeof dialog.value) => () => (dialog.value = name);
+  const dialogOpener = (name: typeof activeDialog.value) => () => (activeDialog.value = name);
   useKeys({
     p: toggle,
     n: stepToNextMessage,

@@ -3,12 +3,12 @@ import { onRewind } from '../tab/tab.js';
 import '../ui/prose.css';
 import './workbench.css';
 import { registerTools } from '../learn/steps.js';
-import { Dialog, dialog } from './dialogs.js';
+import { Dialog, activeDialog } from './dialogs.js';
 import { Dock } from './dock.js';
 import { guideTools } from './guide-tools.js';
 import { followShell, queued, transcript } from './shell.js';
 import { showErrorOnFailure, getCluster, workbenchError } from './state.js';
-import { followPauses } from './stepping.js';
+import { trackNextMessage } from './stepping.js';
 import { TimeBar } from './time-bar.js';
 
 /**
@@ -17,7 +17,7 @@ import { TimeBar } from './time-bar.js';
  */
 export default function Workbench() {
   useEffect(followShell, []);
-  useEffect(followPauses, []);
+  useEffect(trackNextMessage, []);
   useEffect(() => registerTools(guideTools), []);
   useEffect(() => showErrorOnFailure(rejoin()), []);
   return (
@@ -46,12 +46,12 @@ async function rejoin(): Promise<void> {
 }
 
 function Banners() {
-  const [dismissed, setDismissed] = useState('');
+  const [dismissedNotice, setDismissed] = useState('');
   const phase = getCluster().phase.value;
   const notice = phase.type === 'ready' ? (phase.notice ?? '') : '';
   return (
     <>
-      <Banner text={notice === dismissed ? '' : notice} dismiss={() => setDismissed(notice)} />
+      <Banner text={notice === dismissedNotice ? '' : notice} dismiss={() => setDismissed(notice)} />
       <Banner text={workbenchError.value} dismiss={() => (workbenchError.value = '')} />
     </>
   );
@@ -72,5 +72,5 @@ function Banner({ text, dismiss }: { readonly text: string; readonly dismiss: ()
 onRewind(() => {
   transcript.value = [];
   queued.value = [];
-  dialog.value = undefined;
+  activeDialog.value = undefined;
 });

@@ -46,19 +46,19 @@ export async function claimDataDirectory(
   const path = `${directory}/${recordName}`;
   try {
     await world.disk.makeDirectory(directory, { private: true });
-    const existing = (await world.disk.exists(path))
+    const existingRecord = (await world.disk.exists(path))
       ? parseMemberRecord(path, await world.disk.readFile(path))
       : undefined;
     if (
-      existing !== undefined &&
-      (existing.name !== member.name || existing.clusterId !== member.clusterId)
+      existingRecord !== undefined &&
+      (existingRecord.name !== member.name || existingRecord.clusterId !== member.clusterId)
     ) {
       throw new Error(
-        `data directory ${directory} belongs to ${existing.name} of cluster ${existing.clusterId}, not to ${member.name} of cluster ` +
+        `data directory ${directory} belongs to ${existingRecord.name} of cluster ${existingRecord.clusterId}, not to ${member.name} of cluster ` +
           `${member.clusterId}: start that member with it, or give this one another --data-dir`,
       );
     }
-    const record = existing ?? member;
+    const record = existingRecord ?? member;
     await world.disk.writeFileAtomic(path, encodeDocument(recordFormat, record));
     return record;
   } catch (error) {

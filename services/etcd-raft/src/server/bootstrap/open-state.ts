@@ -13,7 +13,7 @@ export const serverDefaults = {
 
 /**
  * Opens an etcd member's state machine on a storage backend. Response headers need the Raft term, so pass the
- * Raft node to `follow` once it has started; that keeps the term and leader up to date.
+ * Raft node to `trackStatus` once it has started; that keeps the term and leader up to date.
  */
 export function openState(world: World, record: MemberRecord, backend: Backend) {
   let raftTerm = 0;
@@ -29,7 +29,7 @@ export function openState(world: World, record: MemberRecord, backend: Backend) 
     openStore: (leases) => new MvccStore({ backend, leases, timers: world.timers, header }),
     nowMs: () => world.clock.monotonicMs(),
   });
-  const follow = (node: RaftNode) => {
+  const trackStatus = (node: RaftNode) => {
     const updateStatus = (status: RaftStatus) => {
       raftTerm = status.term;
       leader = status.leader;
@@ -37,5 +37,5 @@ export function openState(world: World, record: MemberRecord, backend: Backend) 
     updateStatus(node.status());
     node.onStatusChange(updateStatus);
   };
-  return { state, header, follow, leader: () => leader };
+  return { state, header, trackStatus, leader: () => leader };
 }

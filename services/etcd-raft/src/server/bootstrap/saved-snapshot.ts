@@ -51,7 +51,7 @@ export async function restoreSnapshot(
   const { bumpRevision = 0, revisionMin = 0 } = options;
   const raiseRevision = (saved: number) => Math.max(saved + bumpRevision, revisionMin);
   const file = await world.disk.open(snapshotPath);
-  const { state, foreignPasswords } = await loadState(file, {
+  const { state, usersNeedingPassword } = await loadState(file, {
     skipHashCheck: options.skipHashCheck ?? false,
     bumpRevision: bumpRevision > 0 || revisionMin > 0 ? raiseRevision : undefined,
     clusterId: record.clusterId,
@@ -69,7 +69,7 @@ export async function restoreSnapshot(
   // Write member.json last, so that an interrupted restore does not leave a directory that looks complete.
   await claimDataDirectory(world, dataDirectory, { ...record, restored: true });
   await state.store.close('etcdserver: server stopped');
-  return { revision, foreignPasswords };
+  return { revision, foreignPasswords: usersNeedingPassword };
 }
 
 function rewriteAllKeys(store: MvccStore): void {

@@ -69,7 +69,7 @@ const method = {
  * members may request the member list from any member.
  */
 export function peerService(leader: PeerCalls, getClusterView: () => Promise<ClusterView>): WireService {
-  const handler =
+  const withWireErrors =
     (handle: (request: Message) => Promise<Message>) =>
     async (request: Message): Promise<Message> => {
       try {
@@ -87,17 +87,17 @@ export function peerService(leader: PeerCalls, getClusterView: () => Promise<Clu
       throw new WireError('permissionDenied', text);
     },
     unary: {
-      [method.enqueue]: handler(async ({ payload }) => encodeAppliedEntry(await leader.enqueue(payload))),
-      [method.leaseKeepAlive]: handler(async ({ payload }) =>
+      [method.enqueue]: withWireErrors(async ({ payload }) => encodeAppliedEntry(await leader.enqueue(payload))),
+      [method.leaseKeepAlive]: withWireErrors(async ({ payload }) =>
         encodeLeaseTtl(await leader.leaseKeepAlive(new ByteReader(payload).bigUint())),
       ),
-      [method.leaseTimeToLive]: handler(async ({ payload }) =>
+      [method.leaseTimeToLive]: withWireErrors(async ({ payload }) =>
         encodeLeaseTtl(await leader.leaseTimeToLive(new ByteReader(payload).bigUint())),
       ),
-      [method.changeMembership]: handler(async ({ head, payload }) =>
+      [method.changeMembership]: withWireErrors(async ({ head, payload }) =>
         encodeAppliedEntry(await leader.changeMembership(readChanges(head), payload)),
       ),
-      [method.cluster]: handler(async () => ({ head: await getClusterView(), payload: noBytes })),
+      [method.cluster]: withWireErrors(async () => ({ head: await getClusterView(), payload: noBytes })),
     },
   };
 }

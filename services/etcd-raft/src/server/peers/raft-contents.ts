@@ -3,7 +3,7 @@ import { decodeConfigurationData } from '../../raft/configuration.js';
 import type { Entry, RaftMessage } from '../../raft/types.js';
 import { decodeEntry } from '../../state/entry.js';
 
-const entriesMax = 10;
+const shownEntriesMax = 10;
 
 /**
  * Converts a Raft message to a readable object for users who inspect cluster traffic: its terms, indexes and
@@ -12,11 +12,11 @@ const entriesMax = 10;
 export function revealRaftMessage({ from: _from, to: _to, ...message }: RaftMessage): object {
   if (message.type !== 'appendEntries') return message;
   const { entries, ...fields } = message;
-  const truncationNote = entries.length > entriesMax ? [`(${entries.length - entriesMax} more)`] : [];
+  const truncationNote = entries.length > shownEntriesMax ? [`(${entries.length - shownEntriesMax} more)`] : [];
   return {
     ...fields,
     lastIndex: fields.prevIndex + entries.length,
-    entries: [...entries.slice(0, entriesMax).map(revealEntry), ...truncationNote],
+    entries: [...entries.slice(0, shownEntriesMax).map(revealEntry), ...truncationNote],
   };
 }
 

@@ -126,7 +126,7 @@ export function createRaftTransport(
     send: (message) => {
       const connection = connections.get(message.to);
       if (connection === undefined) unknown?.(message.to);
-      else connection.client.datagram(messageMethod, toWire(encodeMessage(message)));
+      else connection.client.sendDatagram(messageMethod, toWire(encodeMessage(message)));
     },
     onRefused: (listener) => void refusalListeners.add(listener),
     sendSnapshot: async (to, { term, index, bytes, checksum }, pieces) => {
@@ -179,8 +179,8 @@ export function raftService(receiver: RaftReceiver): WireService {
     describe,
     datagram: {
       [messageMethod]: (message) => {
-        const decoded = tryDecode(fromWire(message));
-        if (decoded !== undefined) receiver.message(decoded);
+        const raftMessage = tryDecode(fromWire(message));
+        if (raftMessage !== undefined) receiver.message(raftMessage);
       },
     },
     stream: {

@@ -20,7 +20,7 @@ const holdMs = 2;
 export class CommitNotifier {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #transport: Pick<RaftTransport, 'send'>;
-  readonly #held = new Map<MemberId, RaftMessage>();
+  readonly #heldMessages = new Map<MemberId, RaftMessage>();
   #timer: Timer | undefined;
   #latestMs = Number.NEGATIVE_INFINITY;
 
@@ -31,17 +31,17 @@ export class CommitNotifier {
 
   send(message: RaftMessage): void {
     if (message.type === 'commit') {
-      this.#held.set(message.to, message);
+      this.#heldMessages.set(message.to, message);
       this.#timer ??= this.#scheduleFlush();
       return;
     }
-    if (this.#held.size > 0) this.#dropOrSendHeld(message);
+    if (this.#heldMessages.size > 0) this.#dropOrSendHeld(message);
     this.#transport.send(message);
   }
 
   stop(): void {
     this.#timer?.cancel();
-    this.#held.clear();
+    this.#heldMessages.clear();
   }
 
   /**
@@ -49,13 +49,13 @@ export class CommitNotifier {
    * reply.
    */
   #dropOrSendHeld(message: RaftMessage): void {
-    const held = this.#held.get(message.to);
-    if (held === undefined) return;
+    const heldMessage = this.#heldMessages.get(message.to);
+    if (heldMessage === undefined) return;
     const carriesCommit = message.type === 'appendEntries' || message.type === 'heartbeat';
     if (!carriesCommit && message.type !== 'readIndexReply') return;
-    this.#held.delete(message.to);
-    if (!carriesCommit) this.#transport.send(held);
-    if (this.#held.size > 0) return;
+    this.#heldMessages.delete(message.to);
+    if (!carriesCommit) this.#transport.send(heldMessage);
+    if (this.#heldMessages.size > 0) return;
     this.#timer?.cancel();
     this.#timer = undefined;
   }
@@ -71,8 +71,8 @@ export class CommitNotifier {
 
   #flush(): void {
     this.#timer = undefined;
-    const held = [...this.#held.values()];
-    this.#held.clear();
-    for (const message of held) this.#transport.send(message);
+    const heldMessages = [...this.#heldMessages.values()];
+    this.#heldMessages.clear();
+    for (const message of heldMessages) this.#transport.send(message);
   }
 }

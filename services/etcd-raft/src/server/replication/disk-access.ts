@@ -4,7 +4,7 @@ import type { Raft } from '../../raft/raft.js';
 
 export interface DiskAccessDependencies {
   readonly world: Pick<World, 'clock'>;
-  readonly raft: Pick<Raft, 'diskStalled'>;
+  readonly raft: Pick<Raft, 'setDiskStalled'>;
   readonly log: Logger;
   /**
    * Time without a response from the disk after which another member should lead. Shorter delays are normal
@@ -43,7 +43,7 @@ export class DiskAccess {
     this.#sinceMs = undefined;
     if (this.#isStalled) {
       this.#isStalled = false;
-      this.#dependencies.raft.diskStalled(false);
+      this.#dependencies.raft.setDiskStalled(false);
       this.#dependencies.log.info({}, 'the disk responds again');
     }
     const waiters = this.#waiters;
@@ -80,6 +80,6 @@ export class DiskAccess {
       { stalledMs: nowMs - this.#sinceMs },
       'the disk does not respond; this member does not lead until it does',
     );
-    this.#dependencies.raft.diskStalled(true);
+    this.#dependencies.raft.setDiskStalled(true);
   }
 }

@@ -1,6 +1,6 @@
 import type { MemberId } from '@kubelab/store';
 import {
-  failureOf,
+  failureCauseOf,
   type StepCause,
   type StepWait,
   type Subject,
@@ -39,13 +39,13 @@ export class ElectionSteps {
   /** The step that recorded this member's loss of its leader. */
   #leaderLossStep: StepCause | undefined;
   /** The grants that have arrived in the current round of pre-votes or votes. */
-  #grants: StepCause[] = [];
+  #grantedVotes: StepCause[] = [];
   /** The subject of the last pre-vote. It avoids duplicate steps when a candidate keeps retrying. */
   #lastPreVote = '';
   /** The index of this leader's first entry in its term. Cleared once that entry is committed. */
   #firstIndex: number | undefined;
   /** Whether this member has known a leader since it started. */
-  #hasFollowed = false;
+  #hasKnownLeader = false;
 
   constructor(dependencies: ElectionStepsDependencies) {
     this.#dependencies = dependencies;
@@ -54,14 +54,14 @@ export class ElectionSteps {
   }
 
   /** Collects granted votes. Call it before Raft handles the message. */
-  heard(message: RaftMessage): void {
+  onMessage(message: RaftMessage): void {
     if (message.type !== 'preVoteReply' && message.type !== 'requestVoteReply') return;
     const isPreVote = message.type === 'preVoteReply';
     if (!message.granted || this.#role !== (isPreVote ? 'preCandidate' : 'candidate')) return;
     const subject =
       `${this.#ballotSubject(message.term, message.to)}/${this.#dependencies.nameOf(message.from)}` as const;
     const kind = isPreVote ? 'raft.preVote' : 'raft.vote';
-    if (!this.#grants.some((grant) => grant.subject === subject)) this.#grants.push({ kind, subject });
+    if (!this.#grantedVotes.some((grant) => grant.subject === subject)) this.#grantedVotes.push({ kind, subject });
   }
 
   /**
@@ -103,7 +103,7 @@ export class ElectionSteps {
       text: isRefused
         ? `finds that the leader ${name} is down: the connection closed, and the next one is refused`
         : `has not heard from the leader ${name} for an election timeout`,
-      causes: [{ ...failureOf(name), inferred: isRefused ? undefined : true }],
+      causes: [{ ...failureCauseOf(name), inferred: isRefused ? undefined : true }],
       wait: isRefused
         ? { setting: '--elect-on-disconnect', value: 'true', kubernetes }
         : this.#electionTimeoutWait(),
@@ -130,7 +130,7 @@ export class ElectionSteps {
       text: isOutdated
         ? `learns of term ${this.#term}, and is no longer the leader`
         : `gives up leadership: ${disk.isStalled ? 'its disk does not respond' : 'a majority of members does not respond'}`,
-      causes: [...suspects.map((name): StepCause => ({ ...failureOf(name), inferred: true })), ...campaignCauses],
+      causes: [...suspects.map((name): StepCause => ({ ...failureCauseOf(name), inferred: true })), ...campaignCauses],
       endsHere: isOutdated ? true : undefined,
       wait: isOutdated ? undefined : this.#electionTimeoutWait(),
     });
@@ -138,7 +138,7 @@ export class ElectionSteps {
 
   #recordPreCampaign(): void {
     const subject = this.#ballotSubject(this.#term + 1, this.#dependencies.raft.id);
-    this.#grants = [];
+    this.#grantedVotes = [];
     this.#dependencies.telemetry.tracer.recordStep({
       kind: 'raft.preCampaign',
       subject,
@@ -152,14 +152,14 @@ export class ElectionSteps {
       kind: 'raft.campaign',
       subject: this.#ballotSubject(this.#term, this.#dependencies.raft.id),
       text: `begins term ${this.#term} as a candidate, votes for itself, and asks for votes`,
-      causes: this.#grants.splice(0),
+      causes: this.#grantedVotes.splice(0),
     });
   }
 
   #recordElected(): void {
-    const causes = this.#grants.splice(0);
+    const causes = this.#grantedVotes.splice(0);
     this.#leaderLossStep = undefined;
-    this.#hasFollowed = true;
+    this.#hasKnownLeader = true;
     this.#firstIndex = this.#dependencies.raft.log.lastIndex;
     const text = `has ${causes.length + 1} votes, a majority, and is the leader of term ${this.#term}`;
     this.#dependencies.telemetry.tracer.recordStep({
@@ -189,14 +189,14 @@ export class ElectionSteps {
       subject,
       text: `follows ${this.#dependencies.nameOf(leader)} in term ${this.#term}`,
       causes: [
-        ...(this.#hasFollowed ? [] : [this.#startCause()]),
+        ...(this.#hasKnownLeader ? [] : [this.#startCause()]),
         { kind: 'raft.elected', subject, withinMs: electionAgeMaxMs, otherwise: true },
         ...(this.#leaderLossStep === undefined
           ? []
           : [{ ...this.#leaderLossStep, otherwise: true } as const]),
       ],
     });
-    this.#hasFollowed = true;
+    this.#hasKnownLeader = true;
     this.#leaderLossStep = undefined;
     this.#lastPreVote = '';
   }

@@ -95,7 +95,7 @@ export class PendingReads {
     this.#confirmedBarriers = remainingBarriers;
   }
 
-  fail(reason: RaftUnavailableError): void {
+  rejectAll(reason: RaftUnavailableError): void {
     this.#reject(this.#queued, reason);
     for (const { reads } of [...this.#pending.values(), ...this.#confirmedBarriers]) this.#reject(reads, reason);
     this.#queued = [];

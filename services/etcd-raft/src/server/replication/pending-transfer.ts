@@ -7,7 +7,7 @@ interface Transfer {
   readonly to: MemberId;
   readonly resolve: () => void;
   readonly reject: (error: RaftUnavailableError) => void;
-  readonly deadline: Timer;
+  readonly timeoutTimer: Timer;
 }
 
 /**
@@ -27,8 +27,8 @@ export class PendingTransfer {
   wait(to: MemberId, timeoutMs: number): Promise<void> {
     this.#failWithTimeout();
     return new Promise((resolve, reject) => {
-      const deadline = this.#world.timers.setTimeout(() => this.#failWithTimeout(), timeoutMs);
-      this.#transfer = { to, resolve, reject, deadline };
+      const timeoutTimer = this.#world.timers.setTimeout(() => this.#failWithTimeout(), timeoutMs);
+      this.#transfer = { to, resolve, reject, timeoutTimer };
     });
   }
 
@@ -56,7 +56,7 @@ export class PendingTransfer {
   #take(): Transfer | undefined {
     const transfer = this.#transfer;
     this.#transfer = undefined;
-    transfer?.deadline.cancel();
+    transfer?.timeoutTimer.cancel();
     return transfer;
   }
 }

@@ -142,12 +142,12 @@ export class Proposals {
 
   /** This member lost leadership. Its proposals may or may not be committed. */
   lost(leader: MemberId | undefined): void {
-    this.fail(
+    this.rejectAll(
       new RaftUnavailableError('leadershipLost', 'leadership was lost', { leader, mayHaveCommitted: true }),
     );
   }
 
-  fail(reason: RaftUnavailableError): void {
+  rejectAll(reason: RaftUnavailableError): void {
     for (const waiter of [...this.#queued, ...this.#appendedProposals.values()]) waiter.reject(reason);
     this.#leavingJoint?.waiter.reject(reason);
     this.#leavingJoint = undefined;

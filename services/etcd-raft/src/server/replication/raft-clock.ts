@@ -77,7 +77,7 @@ export class RaftClock {
    */
   sleep(untilMs: number): void {
     if (this.#stopped) return;
-    const wakeAtMs = Math.min(this.#dueMs(), untilMs - this.#overdueMs);
+    const wakeAtMs = Math.min(this.#dueAtMs(), untilMs - this.#overdueMs);
     // Keep an earlier timer. Waking up too early is cheaper than setting a new timer for each message.
     if (this.#timer !== undefined && this.#wakeAtMs <= wakeAtMs) return;
     this.#timer?.cancel();
@@ -95,11 +95,11 @@ export class RaftClock {
    * wake-up.
    */
   electionTimer(): RaftElectionTimer {
-    const dueMs = this.#dueMs();
+    const dueAtMs = this.#dueAtMs();
     const startedMs = this.#tickedToMs - this.#raft.electionElapsed * this.#options.tickMs;
     return {
-      timeoutMs: Math.round(dueMs - startedMs),
-      leftMs: Math.max(0, Math.round(dueMs - this.#nowMs())),
+      timeoutMs: Math.round(dueAtMs - startedMs),
+      leftMs: Math.max(0, Math.round(dueAtMs - this.#nowMs())),
     };
   }
 
@@ -109,9 +109,9 @@ export class RaftClock {
   }
 
   /** Returns the time of the core's next tick with an effect, in adjusted time. */
-  #dueMs(): number {
-    const dueMs = this.#tickedToMs + this.#raft.ticksUntilDue * this.#options.tickMs;
-    return Math.max(dueMs, this.#isFollowing() ? this.#extendedUntilMs : 0);
+  #dueAtMs(): number {
+    const dueAtMs = this.#tickedToMs + this.#raft.ticksUntilDue * this.#options.tickMs;
+    return Math.max(dueAtMs, this.#isFollowing() ? this.#extendedUntilMs : 0);
   }
 
   #wake(): void {

@@ -9,18 +9,18 @@ const fsyncBuckets = [0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.
  * etcd lacks start with kubelab_.
  */
 export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'onStatusChange'>): void {
-  const gauge = (name: string, help: string) => metrics.gauge(name, help);
+  const addGauge = (name: string, help: string) => metrics.gauge(name, help);
   const addCounter = (name: string, help: string) => metrics.counter(name, help);
-  const hasLeader = gauge('etcd_server_has_leader', '1 if this member knows a leader.');
-  const isLeader = gauge('etcd_server_is_leader', '1 if this member is the leader.');
+  const hasLeader = addGauge('etcd_server_has_leader', '1 if this member knows a leader.');
+  const isLeader = addGauge('etcd_server_is_leader', '1 if this member is the leader.');
   const leaderChanges = addCounter(
     'etcd_server_leader_changes_seen_total',
     'Number of leader changes that this member has seen.',
   );
-  const commitIndex = gauge('etcd_server_proposals_committed_total', 'The Raft commit index of this member.');
-  const appliedIndex = gauge('etcd_server_proposals_applied_total', 'Applied index.');
-  const term = gauge('kubelab_raft_term', 'Term.');
-  const lastIndex = gauge('kubelab_raft_last_index', 'Last index of its log.');
+  const commitIndex = addGauge('etcd_server_proposals_committed_total', 'The Raft commit index of this member.');
+  const appliedIndex = addGauge('etcd_server_proposals_applied_total', 'Applied index.');
+  const term = addGauge('kubelab_raft_term', 'Term.');
+  const lastIndex = addGauge('kubelab_raft_last_index', 'Last index of its log.');
   const followerLag = metrics.gauge(
     'kubelab_raft_follower_lag_entries',
     'On the leader: number of entries that a follower does not have yet.',
@@ -66,7 +66,7 @@ export function createCommitTimer(clock: Pick<Clock, 'monotonicMs'>, metrics: Me
 }
 
 /** Records the duration of each append to the log with its fsync, in milliseconds. */
-export function fsyncMetric(metrics: Metrics): (tookMs: number) => void {
+export function createFsyncRecorder(metrics: Metrics): (tookMs: number) => void {
   const histogram = metrics.histogram(
     'etcd_disk_wal_fsync_duration_seconds',
     'Time to write and sync entries to the log.',

@@ -24,7 +24,7 @@ import { PendingReads } from './pending-reads.js';
 import { PendingTransfer } from './pending-transfer.js';
 import { Proposals } from './proposals.js';
 import { RaftClock, type RaftClockOptions } from './raft-clock.js';
-import { createCommitTimer, fsyncMetric } from './raft-metrics.js';
+import { createCommitTimer, createFsyncRecorder } from './raft-metrics.js';
 import { RaftSpans } from './raft-spans.js';
 import { type Bootstrap, type Recovered, recover } from './recovery.js';
 import { type CompactionOptions, Snapshots } from './snapshots.js';
@@ -171,7 +171,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     });
     this.#spares = new SpareFollowers(world, options.transport, (member) => this.#raft.isSpare(member));
     this.#commitNotifier = new CommitNotifier(world, this.#spares);
-    this.#recordFsync = fsyncMetric(options.telemetry.metrics);
+    this.#recordFsync = createFsyncRecorder(options.telemetry.metrics);
     this.#snapshots = new Snapshots({
       raft: this.#raft,
       wal,
@@ -254,7 +254,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   message(message: RaftMessage): void {
     if (this.#stopReason !== undefined || message.to !== this.#raft.id) return;
     this.#clock.catchUp();
-    this.#electionSteps.heard(message);
+    this.#electionSteps.onMessage(message);
     this.#raft.step(message);
     this.#electionSteps.look();
     // Most messages of an idle group, such as responses to heartbeats, leave nothing to do.
@@ -448,8 +448,8 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#commitNotifier.stop();
     this.#spares.stop();
     this.#transfer.fail(reason);
-    this.#reads.fail(reason);
-    this.#proposals.fail(reason);
+    this.#reads.rejectAll(reason);
+    this.#proposals.rejectAll(reason);
     for (const listener of this.#listeners) listener(this.status());
   }
 }

@@ -7,7 +7,7 @@ import { sampledTraceOf } from '../../state/entry-trace.js';
  * The maximum number of entries whose fsync time is remembered until they commit. Further entries get a
  * commit span of zero length.
  */
-const followedMax = 1_024;
+const trackedEntriesMax = 1_024;
 
 /**
  * Records the tracing spans of a sampled write on this member: append with fsync, the wait for the quorum,
@@ -17,7 +17,7 @@ const followedMax = 1_024;
 export class RaftSpans {
   readonly #tracer: Tracer;
   readonly #clock: World['clock'];
-  readonly #durableMs = new Map<number, number>();
+  readonly #syncedAtMsByIndex = new Map<number, number>();
 
   constructor(tracer: Tracer, world: Pick<World, 'clock'>) {
     this.#tracer = tracer;
@@ -41,7 +41,7 @@ export class RaftSpans {
           'raft.entries': entries.length,
         };
         this.#tracer.record('raft append+fsync', trace, startedAtMs, attributes);
-        if (this.#durableMs.size < followedMax) this.#durableMs.set(index, this.#clock.monotonicMs());
+        if (this.#syncedAtMsByIndex.size < trackedEntriesMax) this.#syncedAtMsByIndex.set(index, this.#clock.monotonicMs());
       }
     };
   }
@@ -53,15 +53,15 @@ export class RaftSpans {
   apply(committedEntries: readonly Entry[]): (() => void) | undefined {
     const sampled = this.#sampled(committedEntries);
     if (sampled === undefined) {
-      if (this.#durableMs.size >= followedMax) this.#durableMs.clear();
+      if (this.#syncedAtMsByIndex.size >= trackedEntriesMax) this.#syncedAtMsByIndex.clear();
       return undefined;
     }
     const nowMs = this.#clock.monotonicMs();
     for (const { trace, index, term } of sampled) {
       const attributes = { 'raft.index': index, 'raft.term': term };
-      // Without a recorded time of the fsync, as after a restart or beyond `followedMax`, the span is empty.
-      this.#tracer.record('raft commit', trace, this.#durableMs.get(index) ?? nowMs, attributes);
-      this.#durableMs.delete(index);
+      // Without a recorded time of the fsync, as after a restart or beyond `trackedEntriesMax`, the span is empty.
+      this.#tracer.record('raft commit', trace, this.#syncedAtMsByIndex.get(index) ?? nowMs, attributes);
+      this.#syncedAtMsByIndex.delete(index);
     }
     return () => {
       for (const { trace, index } of sampled)

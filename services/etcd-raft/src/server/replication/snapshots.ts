@@ -45,12 +45,12 @@ const retainedShare = 0.5;
  * of snapshots is then proportional to the data written, however large the state is (dissertation, 5.1.2).
  * Small snapshots cost too little to matter.
  */
-const growthShare = 0.25;
+const growthRatio = 0.25;
 /**
  * Size limit of the log, as a fraction of the newest snapshot's size. It is chosen so that a compaction at
- * this limit frees about `growthShare` of that size.
+ * this limit frees about `growthRatio` of that size.
  */
-const logShare = growthShare / (1 - retainedShare);
+const logShare = growthRatio / (1 - retainedShare);
 const smallSnapshotBytes = 4 << 20;
 
 /**
@@ -78,7 +78,7 @@ export class Snapshots {
    * Shortens the log when it has grown enough. If the state is only in memory, a snapshot is written first.
    */
   maybeCompact(): void {
-    if (this.#pendingSnapshot !== undefined || !this.#hasGrown()) return;
+    if (this.#pendingSnapshot !== undefined || !this.#needsCompaction()) return;
     const { raft, options, stateMachine, store } = this.#dependencies;
     const { log } = raft;
     const { durable } = stateMachine;
@@ -95,13 +95,13 @@ export class Snapshots {
     else void this.#createSnapshot((file) => this.#compactLog(Math.min(upTo, file.metadata.index)));
   }
 
-  #hasGrown(): boolean {
+  #needsCompaction(): boolean {
     const { raft, options } = this.#dependencies;
     const { log } = raft;
     if (log.bytes > this.#logBytesMax) return true;
     if (log.applied - log.snapshot.index < options.snapshotEntries + options.snapshotKeepEntries)
       return false;
-    return this.#snapshotBytes < smallSnapshotBytes || log.grownBytes >= this.#snapshotBytes * growthShare;
+    return this.#snapshotBytes < smallSnapshotBytes || log.bytesSinceCompaction >= this.#snapshotBytes * growthRatio;
   }
 
   /**

@@ -26,7 +26,7 @@ export class SpareFollowers {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #transport: Pick<RaftTransport, 'send'>;
   readonly #isSpare: (member: MemberId) => boolean;
-  readonly #held = new Map<MemberId, HeldMessage[]>();
+  readonly #heldMessages = new Map<MemberId, HeldMessage[]>();
   readonly #latestMs = new Map<MemberId, number>();
   #timer: Timer | undefined;
 
@@ -41,20 +41,20 @@ export class SpareFollowers {
   }
 
   send(message: RaftMessage): void {
-    const held = this.#held.get(message.to);
+    const heldMessages = this.#heldMessages.get(message.to);
     if (canDelay(message) && this.#isSpare(message.to) && this.#isInBurst(message.to)) {
-      if (held === undefined) this.#held.set(message.to, [message]);
-      else coalesce(held, message);
+      if (heldMessages === undefined) this.#heldMessages.set(message.to, [message]);
+      else coalesce(heldMessages, message);
       this.#timer ??= this.#world.timers.setTimeout(() => this.#flush(), holdMs);
       return;
     }
-    if (held !== undefined) this.#release(message.to, held);
+    if (heldMessages !== undefined) this.#release(message.to, heldMessages);
     this.#transport.send(message);
   }
 
   stop(): void {
     this.#timer?.cancel();
-    this.#held.clear();
+    this.#heldMessages.clear();
   }
 
   #isInBurst(member: MemberId): boolean {
@@ -66,12 +66,12 @@ export class SpareFollowers {
 
   #flush(): void {
     this.#timer = undefined;
-    for (const [member, held] of this.#held) this.#release(member, held);
+    for (const [member, heldMessages] of this.#heldMessages) this.#release(member, heldMessages);
   }
 
-  #release(member: MemberId, held: readonly HeldMessage[]): void {
-    this.#held.delete(member);
-    for (const message of held) this.#transport.send(message);
+  #release(member: MemberId, heldMessages: readonly HeldMessage[]): void {
+    this.#heldMessages.delete(member);
+    for (const message of heldMessages) this.#transport.send(message);
   }
 }
 
@@ -86,10 +86,10 @@ function canDelay(message: RaftMessage): message is HeldMessage {
  * Adds a message to the batch. Consecutive AppendEntries are merged, and a heartbeat replaces a heartbeat
  * that directly precedes it.
  */
-function coalesce(held: HeldMessage[], message: HeldMessage): void {
-  const lastMessage = held.at(-1);
+function coalesce(heldMessages: HeldMessage[], message: HeldMessage): void {
+  const lastMessage = heldMessages.at(-1);
   if (lastMessage?.type === 'heartbeat' && message.type === 'heartbeat' && lastMessage.term === message.term) {
-    held[held.length - 1] = message;
+    heldMessages[heldMessages.length - 1] = message;
     return;
   }
   const canMerge =
@@ -99,9 +99,9 @@ function coalesce(held: HeldMessage[], message: HeldMessage): void {
     lastMessage.prevIndex + lastMessage.entries.length === message.prevIndex &&
     sizeOf(lastMessage.entries) <= heldBytesMax;
   if (!canMerge) {
-    held.push(message);
+    heldMessages.push(message);
     return;
   }
   const { prevIndex, prevTerm } = lastMessage;
-  held[held.length - 1] = { ...message, prevIndex, prevTerm, entries: [...lastMessage.entries, ...message.entries] };
+  heldMessages[heldMessages.length - 1] = { ...message, prevIndex, prevTerm, entries: [...lastMessage.entries, ...message.entries] };
 }

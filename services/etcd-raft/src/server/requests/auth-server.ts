@@ -15,7 +15,7 @@ export function createAuthServer(dependencies: ServerDependencies, hasher: Passw
   const { random } = dependencies.world;
   const submitChange = (operation: AuthOperation, caller: Caller): Promise<ResponseHeader> =>
     submitCommand(dependencies, { type: 'auth', operation }, caller);
-  const hashOf = (password: string) => hasher.hash(password, random.bytes(saltBytes));
+  const hashPassword = (password: string) => hasher.hash(password, random.bytes(saltBytes));
   return {
     enable: (caller) => submitChange({ type: 'enable', tokenKey: random.bytes(tokenKeyBytes) }, caller),
     disable: (caller) => submitChange({ type: 'disable' }, caller),
@@ -24,14 +24,14 @@ export function createAuthServer(dependencies: ServerDependencies, hasher: Passw
     userAdd: async ({ name, password, noPassword }, caller) => {
       if (name === '') throw storeError('userEmpty');
       await authorizeAdmin(dependencies, caller);
-      const passwordHash = noPassword ? '' : await hashOf(password);
+      const passwordHash = noPassword ? '' : await hashPassword(password);
       return submitChange({ type: 'userAdd', user: name, passwordHash }, caller);
     },
     userChangePassword: async (user, password, caller) => {
       await authorizeAdmin(dependencies, caller);
       // A user without a password is identified by its certificate only, and cannot be given a password.
       const hasNoPassword = dependencies.state.auth.user(user)?.passwordHash === '';
-      const passwordHash = hasNoPassword ? '' : await hashOf(password);
+      const passwordHash = hasNoPassword ? '' : await hashPassword(password);
       return submitChange({ type: 'userChangePassword', user, passwordHash }, caller);
     },
     userDelete: (user, caller) => submitChange({ type: 'userDelete', user }, caller),

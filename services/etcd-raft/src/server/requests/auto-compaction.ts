@@ -31,12 +31,12 @@ export class AutoCompactor {
   constructor(dependencies: ServerDependencies, policy: AutoCompaction) {
     this.#dependencies = dependencies;
     this.#policy = policy;
-    const everyMs =
+    const intervalMs =
       policy.mode === 'periodic'
         ? Math.max(periodMinMs, Math.min(periodMaxMs, policy.retentionMs / samplesPerRetention))
         : revisionCheckMs;
     if (policy.mode !== 'off')
-      this.#ticker = dependencies.world.timers.setInterval(() => this.#maybeCompact(), everyMs);
+      this.#ticker = dependencies.world.timers.setInterval(() => this.#maybeCompact(), intervalMs);
   }
 
   close(): void {

@@ -105,7 +105,7 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
   const publisher = new Publisher(dependencies, options.clientUrls);
   const compactor = new AutoCompactor(dependencies, options.autoCompaction);
   const progressTimer = world.timers.setInterval(
-    () => store.hub.tick(),
+    () => store.watchHub.tick(),
     options.watchProgressNotifyIntervalMs,
   );
   const packTimer = world.timers.setInterval(() => store.packNext(), packEveryMs);
@@ -131,7 +131,7 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
       publisher.close();
       leases.close();
       forwarder.close();
-      store.hub.close('etcdserver: server stopped');
+      store.watchHub.close('etcdserver: server stopped');
     },
   };
 }
@@ -186,7 +186,7 @@ function createKvApi(
     },
     watch: (request, caller, sink) => {
       throwIf(auth.checkRange(originOf(dependencies, caller), request, 'read'));
-      return store.hub.watch(request, sink);
+      return store.watchHub.watch(request, sink);
     },
   };
 }
@@ -254,8 +254,8 @@ function createLeaseApi(
       if (quota.isExceeded(leaseBytes)) await quota.refuse();
       const ttl = Math.max(Math.ceil(request.ttl), ttlMinSeconds);
       const id = request.id === 0n ? randomLeaseId(dependencies) : request.id;
-      const granted = await submitCommand(dependencies, { type: 'leaseGrant', id, ttl }, caller);
-      return { header: granted, id, ttl };
+      const grantHeader = await submitCommand(dependencies, { type: 'leaseGrant', id, ttl }, caller);
+      return { header: grantHeader, id, ttl };
     },
     leaseRevoke: (id, caller) => {
       if (id <= 0n) throw storeError('leaseNotFound');

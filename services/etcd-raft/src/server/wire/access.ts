@@ -62,12 +62,12 @@ export function refuseAccess(identity: Identity | undefined, method: string): St
   if (publicMethods.has(method)) return undefined;
   const { commonName, organizations } = identity ?? { commonName: 'nobody', organizations: [] };
   if (!organizations.some((group) => allowedGroups.includes(group)))
-    return denied(`${method} is for members of ${allowedGroups.join(' or ')}; this is ${commonName}`);
-  if (commonName === deniedUser) return denied(`${commonName} may not use the store`);
+    return permissionDenied(`${method} is for members of ${allowedGroups.join(' or ')}; this is ${commonName}`);
+  if (commonName === deniedUser) return permissionDenied(`${commonName} may not use the store`);
   if (readOnlyUsers.includes(commonName) && !readMethods.has(method))
-    return denied(`${method} may write; ${commonName} may only read`);
+    return permissionDenied(`${method} may write; ${commonName} may only read`);
   if (commonName === chaosAccess.commonName && !chaosAccess.methods.some((allowedMethod) => allowedMethod === method))
-    return denied(`${commonName} may not use ${method}`);
+    return permissionDenied(`${commonName} may not use ${method}`);
   return undefined;
 }
 
@@ -81,7 +81,7 @@ export function refuseKeys(
 ): StoreError | undefined {
   if (commonName !== chaosAccess.commonName || ranges().every((range) => coversRange(chaosKeyRanges, range)))
     return undefined;
-  return denied(`${commonName} may only use keys below ${chaosAccess.prefix}`);
+  return permissionDenied(`${commonName} may only use keys below ${chaosAccess.prefix}`);
 }
 
 /** The keys that a transaction compares, reads and writes. */
@@ -93,6 +93,6 @@ export function rangesOf({ compare, success, failure }: TxnRequest): readonly Ke
   ];
 }
 
-function denied(detail: string): StoreError {
+function permissionDenied(detail: string): StoreError {
   return storeError('permissionDenied', { detail });
 }

@@ -21,7 +21,7 @@ export async function maintain(
   else if (action === 'compact')
     await server.compact({ revision, physical: true }, caller).catch(ignoreCompacted);
   else if (action === 'defragment') await server.defragment(caller);
-  else if (action === 'disarm') await disarm(server, caller);
+  else if (action === 'disarm') await disarmAlarms(server, caller);
   else
     throw storeError('invalidArgument', {
       detail: 'action is limit with roomBytes, unlimit, compact, defragment or disarm',
@@ -35,7 +35,7 @@ function ignoreCompacted(error: unknown): void {
 }
 
 /** Clears the NOSPACE alarms of all members, including members that are down. */
-async function disarm(server: EtcdServer, caller: Caller): Promise<void> {
+async function disarmAlarms(server: EtcdServer, caller: Caller): Promise<void> {
   const { alarms } = await server.alarm({ action: 'get', memberId: noMember, alarm: 'noSpace' }, caller);
   for (const alarm of alarms) await server.alarm({ action: 'deactivate', ...alarm }, caller);
 }

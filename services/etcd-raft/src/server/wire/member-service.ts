@@ -12,7 +12,7 @@ import { maintain } from './maintain.js';
  */
 export function memberService(etcd: RunningEtcdServer): WireService {
   const { server } = etcd;
-  const handler =
+  const wrapHandler =
     (respond: (head: unknown, caller: Caller) => Promise<object>) =>
     async ({ head }: Message, { peer, trace, signal }: RequestContext): Promise<Message> => {
       try {
@@ -30,16 +30,16 @@ export function memberService(etcd: RunningEtcdServer): WireService {
       if (accessError !== undefined) throw toWireError(accessError);
     },
     unary: {
-      'store.maintain': handler((head, caller) => maintain(etcd, head, caller)),
-      'store.memberList': handler((_head, caller) => server.memberList({ linearizable: true }, caller)),
-      'store.memberAddLearner': handler((head, caller) =>
+      'store.maintain': wrapHandler((head, caller) => maintain(etcd, head, caller)),
+      'store.memberList': wrapHandler((_head, caller) => server.memberList({ linearizable: true }, caller)),
+      'store.memberAddLearner': wrapHandler((head, caller) =>
         server.memberAdd({ peerUrls: [requireString(head, 'url')], isLearner: true }, caller),
       ),
-      'store.memberPromote': handler((head, caller) =>
+      'store.memberPromote': wrapHandler((head, caller) =>
         server.memberPromote(requireString(head, 'id'), caller),
       ),
-      'store.memberRemove': handler((head, caller) => server.memberRemove(requireString(head, 'id'), caller)),
-      'store.moveLeader': handler((head, caller) => server.moveLeader(requireString(head, 'id'), caller)),
+      'store.memberRemove': wrapHandler((head, caller) => server.memberRemove(requireString(head, 'id'), caller)),
+      'store.moveLeader': wrapHandler((head, caller) => server.moveLeader(requireString(head, 'id'), caller)),
     },
   };
 }

@@ -37,7 +37,7 @@ type Handler = (request: Message, caller: Caller) => Promise<Message>;
  * leader in the head of its response, so that the client sends its next write directly to the leader.
  */
 export function storeService({ server, leaderElsewhere }: StoreServiceOptions): WireService {
-  const handler =
+  const wrapHandler =
     (respond: Handler) =>
     async (request: Message, context: RequestContext): Promise<Message> => {
       try {
@@ -59,41 +59,41 @@ export function storeService({ server, leaderElsewhere }: StoreServiceOptions): 
     describe: describeStoreMessage,
     reveal: revealStoreMessage,
     unary: {
-      'store.range': handler(async (request, caller) => {
+      'store.range': wrapHandler(async (request, caller) => {
         const range = decodeRange(request.payload);
         authorizeKeys(caller, () => [range]);
         return payload(encodeRangeResponse(await server.range(range, caller)));
       }),
-      'store.txn': handler(async (request, caller) => {
+      'store.txn': wrapHandler(async (request, caller) => {
         authorizeKeys(caller, () => rangesOf(decodeTxn(request.payload)));
         return withLeaderHint(encodeTxnResponse(await server.txn(request.payload, caller)));
       }),
-      'store.compact': handler(async ({ head }, caller) => {
+      'store.compact': wrapHandler(async ({ head }, caller) => {
         await server.compact(parseCompactRequest(head), caller);
         return withLeaderHint(noBytes);
       }),
-      'store.leaseGrant': handler(async (request, caller) =>
+      'store.leaseGrant': wrapHandler(async (request, caller) =>
         withLeaderHint(
           encodeLeaseGrantResponse(await server.leaseGrant(decodeLeaseGrant(request.payload), caller)),
         ),
       ),
-      'store.leaseRevoke': handler(async (request, caller) => {
+      'store.leaseRevoke': wrapHandler(async (request, caller) => {
         await server.leaseRevoke(decodeLeaseId(request.payload).id, caller);
         return withLeaderHint(noBytes);
       }),
-      'store.leaseKeepAlive': handler(async (request, caller) => {
+      'store.leaseKeepAlive': wrapHandler(async (request, caller) => {
         const { id } = decodeLeaseId(request.payload);
         return withLeaderHint(encodeLeaseGrantResponse(await server.leaseKeepAlive(id, caller)));
       }),
-      'store.leaseTimeToLive': handler(async (request, caller) =>
+      'store.leaseTimeToLive': wrapHandler(async (request, caller) =>
         payload(
           encodeTimeToLiveResponse(await server.leaseTimeToLive(decodeLeaseId(request.payload), caller)),
         ),
       ),
-      'store.leaseLeases': handler(async (_request, caller) =>
+      'store.leaseLeases': wrapHandler(async (_request, caller) =>
         payload(encodeLeasesResponse(await server.leaseLeases(caller))),
       ),
-      'store.status': handler(async (_request, caller) => ({
+      'store.status': wrapHandler(async (_request, caller) => ({
         head: await server.status(caller),
         payload: noBytes,
       })),

@@ -12,14 +12,14 @@ const queuedBytesMax = 1024 * 1024;
 type Response = Parameters<WatchSink['deliver']>[0];
 
 /** Watches with identical filters receive the same response object, which is encoded only once. */
-const encoded = new WeakMap<Response, Uint8Array>();
+const payloadCache = new WeakMap<Response, Uint8Array>();
 
 function encodeOnce(response: Response): Uint8Array {
-  const cachedPayload = encoded.get(response);
+  const cachedPayload = payloadCache.get(response);
   if (cachedPayload !== undefined) return cachedPayload;
   const { header, events, fragment } = response;
   const payload = encodeWatchResponse({ header, events, ...(fragment ? { fragment } : {}) });
-  encoded.set(response, payload);
+  payloadCache.set(response, payload);
   return payload;
 }
 

@@ -41,7 +41,7 @@ export function measure(model: ClusterModel): Measurements {
   const restarts = nodeRestartsIn(model, disturbances);
   const failingProbes = failingProbesIn(model.events);
   const noProxy = isProxyInKernel ? [] : totalOutagesOf(model, 'kube-proxy');
-  const hidden = blindSpots.filter(({ hides }) => hides !== 'api');
+  const unobservedSpans = blindSpots.filter(({ hides }) => hides !== 'api');
   return {
     api: { target: 'api', spans: statesFrom(apiObservations(model, blindSpots)) },
     gateways: ['load-balancer', 'dns'].flatMap((target) => {
@@ -65,7 +65,7 @@ export function measure(model: ClusterModel): Measurements {
           // Clients of a headless Service need no kube-proxy.
           { state: 'down', method: 'components', spans: service.connections.length > 0 ? noProxy : [] },
           { state: 'down', method: 'components', spans: health.stopped },
-          ...sampleObservations(samplesByPort.list(port), { ...health, hidden: [...hidden, ...unprobed], nowMs }),
+          ...sampleObservations(samplesByPort.list(port), { ...health, unobservedSpans: [...unobservedSpans, ...unprobed], nowMs }),
         ];
         return { target: `service/${service.service}`, port, spans: statesFrom(observations) };
       });
@@ -102,7 +102,7 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
   }));
   // A fault without components or pods may reject requests before they reach etcd.
   const requestFaults = actions.filter(({ targets, onset }) => targets.length === 0 && !onset.pods?.length);
-  const hidden = [
+  const unobservedSpans = [
     ...blindSpots.filter(({ hides }) => hides !== 'services'),
     ...switchedOff,
     ...requestFaults,
@@ -110,7 +110,7 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
   const noServer = ['apiserver', 'endpoint'].flatMap((kind) => totalOutagesOf(model, kind));
   const unconnected = [...api.refusedSpans, ...sharedBy([api.writes, api.backlogs])];
   return [
-    { state: 'up', method: 'etcd-requests', spans: without(metered, [...hidden, ...api.writes]) },
+    { state: 'up', method: 'etcd-requests', spans: without(metered, [...unobservedSpans, ...api.writes]) },
     { state: 'down', method: 'etcd-requests', spans: without(api.writes, [...noServer, ...unconnected]) },
     { state: 'down', method: 'components', spans: sharedBy([api.writes, noServer]) },
     { state: 'down', method: 'connections', spans: unconnected },
@@ -119,13 +119,13 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
 
 function sampleObservations(
   samples: readonly ConnectionCount[],
-  context: BackendHealth & { readonly hidden: readonly Span[]; readonly nowMs: number },
+  context: BackendHealth & { readonly unobservedSpans: readonly Span[]; readonly nowMs: number },
 ): StateObservation[] {
-  const { hidden, disturbed, allDisturbed, stopped, nowMs } = context;
+  const { unobservedSpans, disturbed, allDisturbed, stopped, nowMs } = context;
   const failuresIn = (counts: readonly ConnectionCount[]) =>
     mergeSamples(counts.filter(({ failed }) => failed > 0).map(failedPeriod), nowMs);
   // The kernel accepts connections for a frozen pod. Only a client can tell whether such a pod responds.
-  const doubtful = [...without([...hidden, ...disturbed], failuresIn(samples)), ...stopped];
+  const uncertainSpans = [...without([...unobservedSpans, ...disturbed], failuresIn(samples)), ...stopped];
   const samplesByMethod = Multimap.of(samples, ({ method }) => [method ?? ('connections' as const)]);
   return [...samplesByMethod].flatMap(([method, methodSamples]): StateObservation[] => {
     const failures = failuresIn(methodSamples);
@@ -142,7 +142,7 @@ function sampleObservations(
       {
         state: 'up',
         method,
-        spans: without(successSpans, method === 'client' ? total : [...total, ...doubtful, ...unproven]),
+        spans: without(successSpans, method === 'client' ? total : [...total, ...uncertainSpans, ...unproven]),
       },
     ];
   });

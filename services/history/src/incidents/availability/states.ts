@@ -24,7 +24,7 @@ const notObserved = { state: 'not-observed', evidence: [] } as const;
  * Returns the states for all times. Any failure means `down`, and no observation at all means `not-observed`.
  */
 export function statesFrom(observations: readonly StateObservation[]): StateSpan[] {
-  const edges = observations
+  const boundaries = observations
     .flatMap((observation) =>
       // A single connection has no duration, so it is extended to 1 ms to appear in the timeline.
       mergeSpans(
@@ -38,7 +38,7 @@ export function statesFrom(observations: readonly StateObservation[]): StateSpan
   const activeObservations = new Set<StateObservation>();
   const spans: StateSpan[] = [];
   let fromMs = 0;
-  for (const { claim: observation, atMs, begins } of edges) {
+  for (const { claim: observation, atMs, begins } of boundaries) {
     if (atMs > fromMs) spans.push({ fromMs, toMs: atMs, ...verdictOf([...activeObservations]) });
     fromMs = Math.max(fromMs, atMs);
     if (begins) activeObservations.add(observation);
@@ -74,7 +74,7 @@ export function spansIn({ spans }: TargetStates, wantedState: StateSpan['state']
   return spans.filter(({ state }) => state === wantedState);
 }
 
-export function during(states: TargetStates, period: Span): TargetStates {
+export function clipStates(states: TargetStates, period: Span): TargetStates {
   return { ...states, spans: clipSpans(states.spans, period) };
 }
 
@@ -84,12 +84,12 @@ export function during(states: TargetStates, period: Span): TargetStates {
  */
 export function toTimeline({ spans, ...target }: TargetStates, intervalsMax: number): Timeline {
   const dropSuccess = (span: StateSpan) => (span.state === 'up' ? { ...span, ...notObserved } : span);
-  const fewer = spans.length > intervalsMax ? mergeAdjacent(spans.map(dropSuccess)) : spans;
+  const reducedSpans = spans.length > intervalsMax ? mergeAdjacent(spans.map(dropSuccess)) : spans;
   const merge = (span: StateSpan, index: number): StateSpan =>
-    index < intervalsMax - 2 || index === fewer.length - 1
+    index < intervalsMax - 2 || index === reducedSpans.length - 1
       ? span
       : { ...span, state: 'down', isPartial: true };
-  const retainedSpans = fewer.length > intervalsMax ? mergeAdjacent(fewer.map(merge)) : fewer;
+  const retainedSpans = reducedSpans.length > intervalsMax ? mergeAdjacent(reducedSpans.map(merge)) : reducedSpans;
   return {
     ...target,
     intervals: retainedSpans.map(({ fromMs, toMs, ...state }) => ({ ...intervalOf({ fromMs, toMs }), ...state })),

@@ -54,14 +54,14 @@ function suspectsAmong(events: readonly Event[], { actions, failures }: ClusterM
  */
 function triggerOf(outage: Outage, suspects: Suspects, ownerOf?: Incidents['ownerOf']): Event | undefined {
   const { earliestMs, fromMs, toMs } = outage;
-  const distance = ({ timeMs }: Event) => Math.abs(timeMs - fromMs);
+  const distanceFromStartMs = ({ timeMs }: Event) => Math.abs(timeMs - fromMs);
   const failures = suspects.failures
     .filter(
       (event) =>
         Math.min(event.earliestMs, event.timeMs) <= Math.min(toMs, fromMs + inFlightMs) &&
         event.timeMs >= earliestMs - (isExit(event) ? reactionMs : timingErrorMs),
     )
-    .sort((a, b) => distance(a) - distance(b));
+    .sort((a, b) => distanceFromStartMs(a) - distanceFromStartMs(b));
   // An election that finished before the last success belongs to the previous outage.
   const settledMs = suspects.commits.findLast(({ timeMs }) => timeMs <= earliestMs)?.timeMs ?? 0;
   const onsetWindow = {
@@ -121,10 +121,10 @@ export function attributeApiOutages(
     const trigger = triggerOf(outage, candidates, ownerOf);
     return trigger && ownerOf(trigger);
   };
-  const fatal = graphs.flatMap(fatalEventsOf).sort((a, b) => a.timeMs - b.timeMs);
+  const fatalEvents = graphs.flatMap(fatalEventsOf).sort((a, b) => a.timeMs - b.timeMs);
   for (const requestKind of ['writes', 'reads'] as const) {
     for (const outage of api[requestKind]) {
-      const shares = splitOutage(outage, triggerOf(outage, suspects, ownerOf), fatal, ownerOf);
+      const shares = splitOutage(outage, triggerOf(outage, suspects, ownerOf), fatalEvents, ownerOf);
       for (const { graph, ...span } of shares) impactOf(graph)[requestKind].push(span);
     }
   }
@@ -173,14 +173,14 @@ const fatalEventsOf = (graph: IncidentGraph) => fatalConditionsOf(graph).map(({ 
 function splitOutage(
   outage: Outage,
   trigger: Event | undefined,
-  fatal: readonly Event[],
+  fatalEvents: readonly Event[],
   ownerOf: Incidents['ownerOf'],
 ) {
   // An idle apiserver notices an outage only with its next request.
   const isDated =
     trigger !== undefined && covers({ fromMs: outage.earliestMs, toMs: outage.fromMs }, trigger.timeMs);
   const shares = [{ graph: trigger && ownerOf(trigger), fromMs: isDated ? trigger.timeMs : outage.fromMs }];
-  for (const event of fatal.filter(({ timeMs }) => covers(outage, timeMs))) {
+  for (const event of fatalEvents.filter(({ timeMs }) => covers(outage, timeMs))) {
     const graph = ownerOf(event);
     if ((graph?.startMs ?? 0) > (shares.at(-1)?.graph?.startMs ?? 0))
       shares.push({ graph, fromMs: event.timeMs });

@@ -3,7 +3,7 @@ import type { BlindSpot } from '../availability/blind-spots.js';
 import { isOnServicePath, type MeasuredService, type Measurements } from '../availability/measure.js';
 import type { ProxyOutage } from '../availability/node-proxies.js';
 import { pointsIn, type Readiness, readinessIn } from '../availability/readiness.js';
-import { during, spansIn, type TargetStates } from '../availability/states.js';
+import { clipStates, spansIn, type TargetStates } from '../availability/states.js';
 import type { ClusterModel, TotalFailure } from '../model/cluster-model.js';
 import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
@@ -207,14 +207,14 @@ function observedIn(
   period: Span,
   { api, gateways, services, blindSpots }: Measurements,
 ): Assessment['observed'] {
-  const exists = (service: MeasuredService) =>
+  const existsInPeriod = (service: MeasuredService) =>
     service.endpoints.length === 0 || readinessIn(service, period) !== undefined;
   return {
-    api: during(api, period),
+    api: clipStates(api, period),
     gateways: gateways
-      .map((gateway) => during(gateway, period))
+      .map((gateway) => clipStates(gateway, period))
       .filter(({ spans }) => spans.some(({ state }) => state === 'down')),
-    services: services.filter(exists).map((service) => observedService(service, period)),
+    services: services.filter(existsInPeriod).map((service) => observedService(service, period)),
     blindSpots: clipSpans(blindSpots, period),
   };
 }
@@ -223,7 +223,7 @@ function observedService(measured: MeasuredService, period: Span): ObservedServi
   const { service, ports, connections, samples, disturbed, backends = [] } = measured;
   return {
     service,
-    ports: ports.map((port) => during(port, period)),
+    ports: ports.map((port) => clipStates(port, period)),
     disturbed: clipSpans(disturbed, period),
     readiness: readinessIn(measured, period),
     nodes: [...new Set(pointsIn(backends, period).flatMap(({ nodes }) => nodes))],

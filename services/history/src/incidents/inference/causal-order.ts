@@ -10,14 +10,14 @@ export function inCausalOrder(
   events: readonly Event[],
   linksOf: (event: Event) => readonly Link[],
 ): Map<Event, readonly Link[]> {
-  const entered = new Map<Event, readonly Link[]>();
+  const visitedEvents = new Map<Event, readonly Link[]>();
   const placed = new Map<Event, { readonly links: readonly Link[]; readonly atMs: number }>();
   for (const startEvent of events) {
     const stack = placed.has(startEvent) ? [] : [startEvent];
     for (let event = stack.at(-1); event !== undefined; event = stack.at(-1)) {
-      const links = entered.get(event) ?? linksOf(event);
-      entered.set(event, links);
-      const unvisitedLink = links.find(({ cause }) => !entered.has(cause));
+      const links = visitedEvents.get(event) ?? linksOf(event);
+      visitedEvents.set(event, links);
+      const unvisitedLink = links.find(({ cause }) => !visitedEvents.has(cause));
       if (unvisitedLink !== undefined) {
         stack.push(unvisitedLink.cause);
         continue;

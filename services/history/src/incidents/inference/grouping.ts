@@ -250,10 +250,10 @@ class Grouping {
    */
   #pausesOnlyPods([type, name]: ConditionKey, event: Event, graph: IncidentGraph): boolean {
     if (type !== 'paused' || !graph.has('fault.injected')) return false;
-    const downMs = this.#ledger.find(['down', name]).at(-1)?.openedBy.timeMs;
+    const downSinceMs = this.#ledger.find(['down', name]).at(-1)?.openedBy.timeMs;
     const lastMs = (kind: Event['kind']) =>
       this.#suspects.index.latest(kind, `component/${name}`, event)?.timeMs ?? 0;
-    return downMs !== undefined && downMs > Math.max(lastMs('command.mended'), lastMs('component.started'));
+    return downSinceMs !== undefined && downSinceMs > Math.max(lastMs('command.mended'), lastMs('component.started'));
   }
 
   #totalFailuresEndedBy(event: Event): ConditionKey[] {

@@ -63,27 +63,27 @@ export function simultaneousIncident(
 }
 
 /** The CLI sends a separate request for each target of a command. */
-function isSameCommand(earlier: Event, later: Event): boolean {
+function isSameCommand(earlierEvent: Event, later: Event): boolean {
   return (
-    earlier.subject === later.subject &&
-    earlier.includesPods === later.includesPods &&
-    later.timeMs - earlier.timeMs < inFlightMs &&
-    !later.targets.some((name) => earlier.targets.includes(name))
+    earlierEvent.subject === later.subject &&
+    earlierEvent.includesPods === later.includesPods &&
+    later.timeMs - earlierEvent.timeMs < inFlightMs &&
+    !later.targets.some((name) => earlierEvent.targets.includes(name))
   );
 }
 
-function areSimultaneous(earlier: Event, later: Event): boolean {
-  const bothEvents = [earlier, later];
-  const apartMs = later.timeMs - earlier.timeMs;
+function areSimultaneous(earlierEvent: Event, later: Event): boolean {
+  const bothEvents = [earlierEvent, later];
+  const apartMs = later.timeMs - earlierEvent.timeMs;
   if (apartMs > expiryMs) return false;
   if (bothEvents.every((event) => roleOf(event) === 'symptom')) return apartMs < timingErrorMs;
-  if (bothEvents.every((event) => is(event, 'command.given'))) return isSameCommand(earlier, later);
+  if (bothEvents.every((event) => is(event, 'command.given'))) return isSameCommand(earlierEvent, later);
   if (!bothEvents.every((event) => isAbout(event, 'component'))) return false;
   // All exits that history-0 finds after its own downtime get the same estimated time, which does not prove
   // that they were simultaneous.
   if (bothEvents.some((event) => isExit(event) && event.earliestMs < event.latestMs)) return false;
-  const machine = machineNameOf(earlier.name);
+  const machine = machineNameOf(earlierEvent.name);
   if (machine !== undefined && machine === machineNameOf(later.name)) return apartMs < timingErrorMs;
   const areUnresponsive = bothEvents.every((event) => is(event, 'component.silent'));
-  return apartMs < simultaneousMs || (areUnresponsive && later.earliestMs <= earlier.latestMs);
+  return apartMs < simultaneousMs || (areUnresponsive && later.earliestMs <= earlierEvent.latestMs);
 }

@@ -82,8 +82,8 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
       if (kind !== 'failure') return undefined;
       // A reporter that saw the connection close knows of the failure before history-0 does.
       const failure =
-        suspects.failureOf(nameOf(subject), effect) ??
-        (inferred ? undefined : suspects.failureOf(nameOf(subject), effect, reactionMs));
+        suspects.findFailureOf(nameOf(subject), effect) ??
+        (inferred ? undefined : suspects.findFailureOf(nameOf(subject), effect, reactionMs));
       const isObserved = !inferred && failure?.cause.kind !== 'component.silent';
       return failure && { isObserved, isOver: failure.toMs <= effect.timeMs, ...failure };
     },
@@ -133,7 +133,7 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
     ofReference: ({ kind, inferred }, effect, suspects) =>
       kind === 'failure' && inferred
         ? (suspects.findActionOn(effect.instance, effect, isFault) ??
-          suspects.failureOf(effect.instance, effect) ??
+          suspects.findFailureOf(effect.instance, effect) ??
           suspects.findActionOn(effect.instance, effect, isPauseCommand))
         : undefined,
   },

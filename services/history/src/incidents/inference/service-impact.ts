@@ -121,7 +121,7 @@ function threatsTo(
   failures: readonly ConnectionCount[],
   { progress, ownerOf }: Context,
 ): AttributedSpan[] {
-  const general: AttributedSpan[] = [];
+  const trafficRisks: AttributedSpan[] = [];
   const specific: AttributedSpan[] = [];
   for (const [graph, { open, exposure }] of progress) {
     const leadMs = isAbout(graph.root, 'app', 'container') ? sampleGapMs : simultaneousMs;
@@ -133,11 +133,11 @@ function threatsTo(
     }
     const before = { fromMs: fromMs - detectionMs, toMs: fromMs };
     if (threatensTraffic(graph) && !failures.some((sample) => covers(before, failedPeriod(sample).toMs))) {
-      general.push({ graph, fromMs, toMs: exposure.toMs + sampleGapMs });
+      trafficRisks.push({ graph, fromMs, toMs: exposure.toMs + sampleGapMs });
     }
   }
   const podThreats = disturbed.map(({ onset, fromMs, toMs }) => ({ graph: ownerOf(onset), fromMs, toMs }));
-  return [...general, ...podThreats, ...specific];
+  return [...trafficRisks, ...podThreats, ...specific];
 }
 
 function impactOn(

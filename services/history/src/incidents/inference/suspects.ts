@@ -35,7 +35,7 @@ export class Suspects {
     return action && { cause: action.onset, toMs: action.toMs };
   }
 
-  failureOf(component: string, effect: Event, lagMs = inFlightMs): Suspect | undefined {
+  findFailureOf(component: string, effect: Event, lagMs = inFlightMs): Suspect | undefined {
     const isSelf = component === effect.instance;
     // An event cannot be caused by a failure of the same component from before its current process started,
     // or from after the event.
@@ -48,11 +48,11 @@ export class Suspects {
       .list(component)
       .filter((failure) => failure.fromMs <= effect.timeMs + aheadMs && canStillCause(failure, effect))
       .flatMap(({ sightings, toMs }) => {
-        const eligible = sightings.filter(isEligible);
-        const earlier = eligible.filter(({ timeMs }) => timeMs <= effect.timeMs);
+        const eligibleReports = sightings.filter(isEligible);
+        const earlierReports = eligibleReports.filter(({ timeMs }) => timeMs <= effect.timeMs);
         // The supervisor's report of an exit counts only if history-0 has not seen the exit itself.
-        const eligibleOnset = sightings[0] === eligible[0] ? eligible[0] : undefined;
-        const cause = earlier.findLast((event) => !is(event, 'component.exited')) ?? earlier.at(-1) ?? eligibleOnset;
+        const eligibleOnset = sightings[0] === eligibleReports[0] ? eligibleReports[0] : undefined;
+        const cause = earlierReports.findLast((event) => !is(event, 'component.exited')) ?? earlierReports.at(-1) ?? eligibleOnset;
         return cause === undefined ? [] : { cause, toMs };
       });
     return suspects.findLast(({ toMs }) => toMs > effect.timeMs) ?? suspects.at(-1);

@@ -31,7 +31,7 @@ export interface ApiOutages {
   readonly slow: readonly (Span & { readonly request: 'write' | 'list' })[];
 }
 
-const exactOutage = ({ fromMs, toMs }: Span): Outage => ({ earliestMs: fromMs, fromMs, toMs });
+const toOutage = ({ fromMs, toMs }: Span): Outage => ({ earliestMs: fromMs, fromMs, toMs });
 
 /**
  * Derives the API outages from events and failures. A request needs the API endpoint, a ready apiserver and
@@ -54,7 +54,7 @@ export function apiOutagesIn(
     confirmedFailures
       .filter((failure) => failure.component === name && failure.mode === (mode ?? failure.mode))
       .flatMap(outOfService)
-      .map(exactOutage);
+      .map(toOutage);
   const noEndpoint = perMembership(membershipsOf('endpoint', events, components), (names) =>
     sharedBy(names.map((name) => downtimesOf(name))),
   );
@@ -73,7 +73,7 @@ export function apiOutagesIn(
     downtimesOf(name, 'unresponsive').flatMap(({ toMs: resumedMs }) =>
       waits
         .filter((wait) => wait.meter === `${name}/handshakes` && covers(wait, resumedMs))
-        .map(({ toMs }) => exactOutage({ fromMs: resumedMs, toMs })),
+        .map(({ toMs }) => toOutage({ fromMs: resumedMs, toMs })),
     );
   const outages = (requestKind: 'writes' | 'reads') =>
     mergeOutages([
@@ -82,7 +82,7 @@ export function apiOutagesIn(
           names.map((name) => [...stallsOf(events, name, requestKind), ...downtimesOf(name), ...backlogsOf(name)]),
         ),
       ),
-      ...[...noEndpoint, ...refusedSpans].map(exactOutage),
+      ...[...noEndpoint, ...refusedSpans].map(toOutage),
     ]);
   return {
     writes: outages('writes'),
@@ -136,9 +136,9 @@ function intersectOutages(servers: readonly (readonly Outage[])[]): Outage[] {
 }
 
 function mergeOutages(outages: readonly Outage[]): Outage[] {
-  const earliest = new Map(outages.map(({ fromMs, earliestMs }) => [fromMs, earliestMs]));
+  const earliestByStart = new Map(outages.map(({ fromMs, earliestMs }) => [fromMs, earliestMs]));
   return mergeSpans(outages).map((span) => ({
     ...span,
-    earliestMs: earliest.get(span.fromMs) ?? span.fromMs,
+    earliestMs: earliestByStart.get(span.fromMs) ?? span.fromMs,
   }));
 }

@@ -13,7 +13,7 @@ import { membershipsOf, perMembership } from './membership.js';
 import { componentKindOf, isObserver, isOneOf } from './names.js';
 import { quorumEvents } from './quorum.js';
 import { shutdownsIn, withClusterCrashes, withMachineFailures } from './shared-fate.js';
-import { datedByRequests, mergeSightings } from './sightings.js';
+import { refineTimesByRequests, mergeSightings } from './sightings.js';
 import { covers, mergeSpans, type Span, sharedBy, widened } from './spans.js';
 import { detectionMs, reactionMs } from './tolerances.js';
 
@@ -47,9 +47,9 @@ export interface ClusterModel {
 export function buildModel(evidence: Evidence): ClusterModel {
   const { components, isCompose } = evidence;
   const sighted = withClusterCrashes(mergeSightings(readEvents(evidence.records)));
-  const grouped = isCompose ? withMachineFailures(sighted, components) : sighted;
-  const api = apiOutagesIn(grouped, failuresIn(grouped), evidence);
-  const events = datedByRequests(grouped, api.writes);
+  const linkedEvents = isCompose ? withMachineFailures(sighted, components) : sighted;
+  const api = apiOutagesIn(linkedEvents, failuresIn(linkedEvents), evidence);
+  const events = refineTimesByRequests(linkedEvents, api.writes);
   const failures = failuresIn(events);
   const memberships = membershipsOf('etcd-raft', events, components);
   const cpuShortages = events

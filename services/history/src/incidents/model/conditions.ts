@@ -62,10 +62,10 @@ const ofCutNodes = keysFor(({ includesPods, sendsSignals, targets }) =>
 const ofResumed = keysFor(({ name, targets }) => (name === 'resume' ? targets : []));
 const ofReplacedPod = keysFor(({ causes }) => causes.slice(0, 1).map(({ subject }) => nameOf(subject)));
 
-const down = { opens: [keyedByName('down')] };
-const exited = { opens: [keyedByName('down'), ofKubelet('nodeUndetected')] };
+const opensDown = { opens: [keyedByName('down')] };
+const opensOnExit = { opens: [keyedByName('down'), ofKubelet('nodeUndetected')] };
 const responds = keyedByName('unresponsive', 'paused', 'nodeUndetected');
-const hasLeader = { closes: [keyedByReporter('leaderUnknown', 'deposed'), ofEtcd('noLeader')] };
+const closesOnLeaderFound = { closes: [keyedByReporter('leaderUnknown', 'deposed'), ofEtcd('noLeader')] };
 const nodeSettled = { closes: [keyedByName('nodeNotReady', 'evictionPending', 'nodeUndetected')] };
 const podKeys = [keyedByName('podUnavailable')];
 
@@ -77,10 +77,10 @@ const table: Readonly<
   'fault.healed': { closes: [keyedByName('faultActive')] },
   'command.given': { opens: [ofPaused('paused')] },
   'command.mended': { closes: [ofResumed('paused')] },
-  'component.stopping': down,
-  'component.failed': down,
-  'component.ended': exited,
-  'component.exited': exited,
+  'component.stopping': opensDown,
+  'component.failed': opensDown,
+  'component.ended': opensOnExit,
+  'component.exited': opensOnExit,
   'component.silent': { opens: [keyedByName('unresponsive'), ofKubelet('nodeUndetected')] },
   'component.answering': { closes: [responds] },
   'component.ready': { closes: [keyedByName('down'), responds] },
@@ -89,8 +89,8 @@ const table: Readonly<
   'raft.leaderLost': { opens: [keyedByReporter('leaderUnknown')] },
   'raft.steppedDown': { opens: [keyedByReporter('deposed'), ofEtcd('noLeader')] },
   'raft.elected': { opens: [keyedByReporter('leaderUnknown')] },
-  'raft.committed': hasLeader,
-  'raft.followed': hasLeader,
+  'raft.committed': closesOnLeaderFound,
+  'raft.followed': closesOnLeaderFound,
   'raft.majorityLost': { opens: [ofEtcd('noQuorum')] },
   'raft.majorityBack': { closes: [ofEtcd('noQuorum')] },
   'lease.holderLost': { opens: [keyedByName('leaseVacant')] },

@@ -73,10 +73,10 @@ export const canOpenIncident = (fields: EventFields): boolean =>
 
 export const is = (event: EventFields, ...kinds: readonly StepKind[]): boolean => kinds.includes(event.kind);
 
-type Family<Kind = StepKind> = Kind extends `${infer Prefix}.${string}` ? Prefix : never;
+type KindPrefix<Kind = StepKind> = Kind extends `${infer Prefix}.${string}` ? Prefix : never;
 
-export const isAbout = (event: EventFields, ...families: readonly Family[]): boolean =>
-  families.some((family) => event.kind.startsWith(family));
+export const isAbout = (event: EventFields, ...prefixes: readonly KindPrefix[]): boolean =>
+  prefixes.some((prefix) => event.kind.startsWith(prefix));
 
 export const isExit = (event: EventFields): boolean => is(event, 'component.ended', 'component.exited');
 

@@ -23,7 +23,7 @@ export interface Failure extends Disturbance {
 
 type State = 'serving' | Failure['mode'];
 
-const exits = {
+const exitTransitions = {
   'component.stopping': 'down',
   'component.failed': 'down',
   'component.ended': 'down',
@@ -33,19 +33,19 @@ const recoveries = { 'component.ready': 'serving', 'component.removed': 'serving
 
 /** An event that is not listed leaves the state as it is. */
 const transitions: Readonly<Record<State, Partial<Record<Event['kind'], State>>>> = {
-  serving: { ...exits, 'component.silent': 'unresponsive' },
+  serving: { ...exitTransitions, 'component.silent': 'unresponsive' },
   unresponsive: {
-    ...exits,
+    ...exitTransitions,
     ...recoveries,
     'component.silent': 'unresponsive',
     'component.answering': 'serving',
   },
-  down: { ...exits, ...recoveries },
+  down: { ...exitTransitions, ...recoveries },
 };
 
 /** Runs the state machine of each component. Returns the failures sorted by start time. */
 export function failuresIn(events: readonly Event[]): Failure[] {
-  const finished: Failure[] = [];
+  const finishedFailures: Failure[] = [];
   const openFailures = new Map<string, Failure>();
   for (const event of events) {
     if (!isAbout(event, 'component')) continue;
@@ -57,13 +57,13 @@ export function failuresIn(events: readonly Event[]): Failure[] {
     } else if (currentFailure !== undefined && nextState === currentFailure.mode) {
       openFailures.set(component, { ...currentFailure, sightings: [...currentFailure.sightings, event], restart: undefined });
     } else if (nextState !== undefined) {
-      if (currentFailure !== undefined) finished.push({ ...currentFailure, toMs: timeMs, end: event });
+      if (currentFailure !== undefined) finishedFailures.push({ ...currentFailure, toMs: timeMs, end: event });
       const newPeriod = { component, onset: event, sightings: [event], fromMs: timeMs, toMs: forever };
       if (nextState === 'serving') openFailures.delete(component);
       else openFailures.set(component, { ...newPeriod, mode: nextState });
     }
   }
-  return [...finished, ...openFailures.values()].sort((a, b) => a.fromMs - b.fromMs);
+  return [...finishedFailures, ...openFailures.values()].sort((a, b) => a.fromMs - b.fromMs);
 }
 
 /**
@@ -76,11 +76,11 @@ export interface Action extends Disturbance {
 
 /** A fault lasts until its ID is healed, and a command until its target is resumed, ready or removed. */
 export function actionsIn(events: readonly Event[]): Action[] {
-  const finished: Action[] = [];
+  const finishedActions: Action[] = [];
   const openActions = new Multimap<string, Action>();
   const close = (key: string, toMs: number, shouldClose: (action: Action) => boolean = () => true) => {
     const actions = openActions.list(key);
-    finished.push(...actions.filter(shouldClose).map((action) => ({ ...action, toMs })));
+    finishedActions.push(...actions.filter(shouldClose).map((action) => ({ ...action, toMs })));
     openActions.set(
       key,
       actions.filter((action) => !shouldClose(action)),
@@ -97,7 +97,7 @@ export function actionsIn(events: readonly Event[]): Action[] {
       if (is(event, 'command.mended')) close(target, timeMs, ({ onset }) => isPauseCommand(onset));
     }
   }
-  return [...finished, ...[...openActions.values()].flat()].sort((a, b) => a.fromMs - b.fromMs);
+  return [...finishedActions, ...[...openActions.values()].flat()].sort((a, b) => a.fromMs - b.fromMs);
 }
 
 /**

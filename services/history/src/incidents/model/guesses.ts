@@ -5,14 +5,14 @@ import { timingErrorMs } from './tolerances.js';
  * Creates an inferred cause for a trace step. Incident analysis uses it only if none of the step's preceding
  * causes matches an event.
  */
-export function guess(kind: StepCause['kind'], subject: Subject, withinMs?: number): StepCause {
+export function fallbackCause(kind: StepCause['kind'], subject: Subject, withinMs?: number): StepCause {
   return { kind, subject, withinMs, inferred: true, otherwise: true };
 }
 
 /** Returns references to the commands and faults that may have killed or paused a process. */
 export function signalsTo(name: string): StepCause[] {
   return [
-    guess('command.given', `component/${name}`, timingErrorMs),
-    guess('fault.injected', `process/${name}`, timingErrorMs),
+    fallbackCause('command.given', `component/${name}`, timingErrorMs),
+    fallbackCause('fault.injected', `process/${name}`, timingErrorMs),
   ];
 }

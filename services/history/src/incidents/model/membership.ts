@@ -22,7 +22,7 @@ export function membershipsOf(
       (event) =>
         is(event, 'component.added', 'component.removed') && componentKindOf(event.instance) === kind,
     )
-    .map((event) => ({ event, timeMs: effectiveMs(event, events) }))
+    .map((event) => ({ event, timeMs: effectiveTimeOf(event, events) }))
     .sort((a, b) => a.timeMs - b.timeMs);
   const names = new Set(present.filter((name) => componentKindOf(name) === kind));
   const periods: Membership[] = [];
@@ -40,7 +40,7 @@ export function membershipsOf(
  * Returns when a membership change takes effect: an addition when the instance is ready, and a removal when
  * the remove command is given.
  */
-function effectiveMs(change: Event, events: readonly Event[]): number {
+function effectiveTimeOf(change: Event, events: readonly Event[]): number {
   const { kind, subject, timeMs, inferred } = change;
   if (inferred === true) return timeMs;
   const recent = events.filter((event) => event.timeMs > timeMs - longestTimeoutMs);
@@ -59,7 +59,7 @@ function effectiveMs(change: Event, events: readonly Event[]): number {
 /** Returns the spans that `find` gives for the instances of each period, clipped to that period. */
 export function perMembership<FoundSpan extends Span>(
   periods: readonly Membership[],
-  find: (names: readonly string[]) => readonly FoundSpan[],
+  findSpans: (names: readonly string[]) => readonly FoundSpan[],
 ): FoundSpan[] {
-  return periods.flatMap((period) => clipSpans(find(period.names), period));
+  return periods.flatMap((period) => clipSpans(findSpans(period.names), period));
 }

@@ -1,5 +1,5 @@
 import { asExit, sortByTime, createEvent, type Event, is, isAbout, isExit, withExactTime } from './events.js';
-import { guess } from './guesses.js';
+import { fallbackCause } from './guesses.js';
 import { isOneOf, machineNameOf } from './names.js';
 import { covers } from './spans.js';
 import { timingErrorMs } from './tolerances.js';
@@ -10,7 +10,7 @@ import { timingErrorMs } from './tolerances.js';
  */
 
 function withCommonCause(whole: Event, failure: Event): Event {
-  return { ...failure, causes: [...failure.causes, guess(whole.kind, whole.subject)] };
+  return { ...failure, causes: [...failure.causes, fallbackCause(whole.kind, whole.subject)] };
 }
 
 /** Makes each crash of the whole cluster the cause of the stops and exits around it. */

@@ -9,7 +9,7 @@ import {
   isPauseCommand,
   withExactTime,
 } from './events.js';
-import { guess, signalsTo } from './guesses.js';
+import { fallbackCause, signalsTo } from './guesses.js';
 import { Multimap } from './multimap.js';
 import { isOneOf, nameOf } from './names.js';
 import { covers, type Span, widened } from './spans.js';
@@ -53,12 +53,12 @@ function mergeComponentEvents(componentEvents: readonly Event[], witnesses: read
     const lastAccepted = acceptedEvents.at(-1);
     if (is(event, 'component.silent')) {
       const isRepeat = lastAccepted !== undefined && (is(lastAccepted, 'component.silent') || isExit(lastAccepted));
-      if (!isRepeat || event.untilMs !== undefined) acceptedEvents.push(datedUnresponsive(event, witnesses));
+      if (!isRepeat || event.untilMs !== undefined) acceptedEvents.push(refineUnresponsiveTime(event, witnesses));
     } else if (lastAccepted !== undefined && revealsExit(lastAccepted, event, witnesses)) {
       acceptedEvents.splice(-1, 1, asExit(withExactTime(lastAccepted, lastAccepted.timeMs), event.machine));
       if (!isExit(event)) acceptedEvents.push(event);
     } else if (is(event, 'component.ended')) {
-      acceptedEvents.push(...datedExit(event, acceptedEvents, witnesses));
+      acceptedEvents.push(...refineExitTime(event, acceptedEvents, witnesses));
     } else {
       acceptedEvents.push(event);
     }
@@ -74,17 +74,17 @@ function withSelfReportedPauses(componentEvents: readonly Event[]): Event[] {
   let isReplaced = false;
   const replace = (event: Event): Event[] => {
     if (event.kind === 'component.stalled') return pauseEvents(event);
-    const endsReplaced = isReplaced && is(event, 'component.answering');
+    const endsReplacedPause = isReplaced && is(event, 'component.answering');
     isReplaced =
       is(event, 'component.silent') && pauses.some((pause) => covers(pause, event.timeMs + sampleGapMs));
-    return isReplaced || endsReplaced ? [] : [event];
+    return isReplaced || endsReplacedPause ? [] : [event];
   };
   return sortByTime(componentEvents.flatMap(replace));
 }
 
 function pauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'component.stalled' }>): Event[] {
   const { instance, subject, arrival, untilMs = stall.timeMs } = stall;
-  const causes = [guess('command.mended', subject, timingErrorMs), guess('component.silent', subject)];
+  const causes = [fallbackCause('command.mended', subject, timingErrorMs), fallbackCause('component.silent', subject)];
   return [
     { ...stall, kind: 'component.silent', causes: signalsTo(instance), inferred: true },
     createEvent({ kind: 'component.answering', instance, subject, timeMs: untilMs, causes }, arrival),
@@ -101,7 +101,7 @@ function revealsExit(lastAccepted: Event, nextEvent: Event, witnesses: readonly 
   return !witnesses.some((witness) => is(witness, 'command.given') && covers(meanwhile, witness.timeMs));
 }
 
-function datedUnresponsive(unresponsive: Event, witnesses: readonly Event[]): Event {
+function refineUnresponsiveTime(unresponsive: Event, witnesses: readonly Event[]): Event {
   const range = { fromMs: unresponsive.earliestMs - simultaneousMs, toMs: unresponsive.latestMs };
   const near = witnesses.filter(({ timeMs }) => covers(range, timeMs));
   const action = near.find(isPauseCommand) ?? near.find(({ includesPods }) => includesPods === true);
@@ -125,7 +125,7 @@ function datedUnresponsive(unresponsive: Event, witnesses: readonly Event[]): Ev
  * Moves an exit to the time of its first witness. Returns an empty list if a restarted history-0 reports an
  * exit that is already known.
  */
-function datedExit(exit: Event, earlierEvents: readonly Event[], witnesses: readonly Event[]): Event[] {
+function refineExitTime(exit: Event, earlierEvents: readonly Event[], witnesses: readonly Event[]): Event[] {
   if (exit.inferred !== true) {
     const previous = earlierEvents.findLast((event) => !is(event, 'component.exited'));
     // In a graceful stop, peers disconnect before the exit, so their reports do not show the exit time.
@@ -151,17 +151,17 @@ function datedExit(exit: Event, earlierEvents: readonly Event[], witnesses: read
 }
 
 /** Uses the first stalled API request to estimate when an etcd member or apiserver became unresponsive. */
-export function datedByRequests(
+export function refineTimesByRequests(
   events: readonly Event[],
   outages: readonly (Span & { readonly earliestMs: number })[],
 ): Event[] {
   // One failure suffices to begin an outage, so each outage is used for at most one failure.
   const unused = new Set(outages);
-  const dated = (event: Event): Event => {
+  const refineTime = (event: Event): Event => {
     if (!is(event, 'component.silent') || !isOneOf(event.name, 'etcd-raft', 'apiserver')) return event;
     const outage = outages.find(({ fromMs }) => covers(widened(rangeOf(event), 0, clockErrorMs), fromMs));
     if (outage === undefined || !unused.delete(outage)) return event;
     return { ...event, timeMs: Math.max(outage.earliestMs, Math.min(event.timeMs, outage.fromMs)) };
   };
-  return sortByTime(events.map(dated));
+  return sortByTime(events.map(refineTime));
 }

@@ -22,16 +22,16 @@ export function mergeSpans(spans: readonly Span[], gapMs = 0): Span[] {
 
 /** Returns the periods that at least `count` of the lists cover. */
 export function sharedBy(lists: readonly (readonly Span[])[], count = lists.length): Span[] {
-  const edges = lists
+  const boundaries = lists
     .flatMap((list) => mergeSpans(list))
     .flatMap(({ fromMs, toMs }) => [[fromMs, 1] as const, [toMs, -1] as const])
     .sort((a, b) => a[0] - b[0] || a[1] - b[1]);
   const result: Span[] = [];
-  let [depth, fromMs] = [0, 0];
-  for (const [atMs, change] of edges) {
-    if (change < 0 && depth === count) result.push({ fromMs, toMs: atMs });
-    depth += change;
-    if (change > 0 && depth === count) fromMs = atMs;
+  let [overlapCount, fromMs] = [0, 0];
+  for (const [atMs, change] of boundaries) {
+    if (change < 0 && overlapCount === count) result.push({ fromMs, toMs: atMs });
+    overlapCount += change;
+    if (change > 0 && overlapCount === count) fromMs = atMs;
   }
   return result.filter((span) => span.toMs > span.fromMs);
 }

@@ -58,17 +58,17 @@ export function remediesOf(
       (event) => is(event, 'component.started') && event.name === name && event.timeMs > openedBy.timeMs,
     );
   // If a component reported why it cannot run, show its suggested fix instead of advising a restart.
-  const diagnosed = graph.conditions.filter(
+  const diagnosedFailures = graph.conditions.filter(
     ({ type, openedBy, closedBy }) => type === 'down' && !closedBy && openedBy.wording?.remedy !== undefined,
   );
   // Never advise starting history-0: this code runs in it.
-  const down = open
+  const downComponents = open
     .filter(
       (condition) =>
         condition.type === 'down' && !isStarting(condition) && !isOneOf(condition.name, 'history'),
     )
     .map(({ name }) => name)
-    .filter((name) => !diagnosed.some((condition) => condition.name === name));
+    .filter((name) => !diagnosedFailures.some((condition) => condition.name === name));
   const remedies = open.flatMap(({ type, name, openedBy }) => {
     if (type === 'down') return [];
     if (openedBy.wording?.remedy !== undefined) return openedBy.wording.remedy;
@@ -87,16 +87,16 @@ export function remediesOf(
       ),
     ];
   });
-  if (!isStale && down.length > 0 && namesOf('faultActive').length === 0)
-    remedies.unshift(...startAdvice(graph, down, evidence.isCompose));
+  if (!isStale && downComponents.length > 0 && namesOf('faultActive').length === 0)
+    remedies.unshift(...startAdvice(graph, downComponents, evidence.isCompose));
   // Each command ends its own line, so that it can be copied.
-  remedies.unshift(...diagnosed.flatMap(({ openedBy }) => openedBy.wording?.remedy?.split('. ') ?? []));
+  remedies.unshift(...diagnosedFailures.flatMap(({ openedBy }) => openedBy.wording?.remedy?.split('. ') ?? []));
   if (isStale) remedies.unshift('history-0 needs disk space. To see the current state, run: kubelab status');
   return [...new Set(remedies)].slice(0, sentencesMax);
 }
 
-function startAdvice(graph: IncidentGraph, down: readonly string[], isCompose: boolean): string[] {
-  const targetNames = [...new Set(down.map((name) => (graph.has('machine.ended') && machineNameOf(name)) || name))];
+function startAdvice(graph: IncidentGraph, downComponents: readonly string[], isCompose: boolean): string[] {
+  const targetNames = [...new Set(downComponents.map((name) => (graph.has('machine.ended') && machineNameOf(name)) || name))];
   const isWholeNode =
     graph.has('machine.ended', 'cluster.ended') ||
     graph.events('command.given').some(({ includesPods }) => includesPods);
@@ -106,7 +106,7 @@ function startAdvice(graph: IncidentGraph, down: readonly string[], isCompose: b
   const usesDocker = isCompose && !graph.has('command.given');
   const advice = `To bring ${listText(targetNames)} back, run: ${usesDocker ? `docker compose start ${targetNames.join(' ')}` : commands.join('; ')}`;
   // Docker cannot start a container whose machine has been recreated.
-  const mayFail = usesDocker && down.some((name) => machineNameOf(name) !== undefined);
+  const mayFail = usesDocker && downComponents.some((name) => machineNameOf(name) !== undefined);
   return mayFail ? [advice, 'If that does not help, run: kubelab status'] : [advice];
 }
 
@@ -187,9 +187,9 @@ function manualRepair({ graph, progress, api }: Assessment): Event | undefined {
     )
   )
     return undefined;
-  const decisive = graph.conditions.findLast(({ type }) => type === 'noQuorum' || type === 'noInstance');
+  const blockingCondition = graph.conditions.findLast(({ type }) => type === 'noQuorum' || type === 'noInstance');
   let repair: Event | undefined;
-  let event = decisive?.closedBy ?? progress.recovery;
+  let event = blockingCondition?.closedBy ?? progress.recovery;
   // The member that restores the quorum may belong to another incident.
   const member = event?.kind === 'raft.majorityBack' ? event.causes[1] : undefined;
   if (event !== undefined && member !== undefined && graph.root.subject !== 'command/restore') {

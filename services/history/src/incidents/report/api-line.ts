@@ -21,10 +21,10 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
   if (api.writes.length > 0) return describeOutage(assessment, model);
   const servers = serverStallText(assessment, model);
   if (servers !== undefined) return { subject, severity: 'degraded', text: servers };
-  const down = mergeSpans(spansIn(observed.api, 'down'));
-  if (down.length > 0) {
-    const text = unattributed(`API writes stalled for ${durationText(down, nowMs)}`);
-    return { subject, severity: 'unattributed', lengthMs: lengthOf(down, nowMs), text };
+  const downSpans = mergeSpans(spansIn(observed.api, 'down'));
+  if (downSpans.length > 0) {
+    const text = unattributed(`API writes stalled for ${durationText(downSpans, nowMs)}`);
+    return { subject, severity: 'unattributed', lengthMs: lengthOf(downSpans, nowMs), text };
   }
   if (spansIn(observed.api, 'not-observed').length > 0) {
     return { subject, severity: 'unknown', text: 'The impact on API clients is unknown' };
@@ -44,12 +44,12 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
 export function apiCaveats(assessment: Assessment, model: ClusterModel): string[] {
   const { api } = assessment;
   const hasStalled = api.writes.length > 0;
-  const expectedMs = hasStalled ? lengthOf(api.writes, model.evidence.nowMs) + simultaneousMs : 0;
-  const servers = hasStalled ? serverStallText(assessment, model, expectedMs) : undefined;
+  const thresholdMs = hasStalled ? lengthOf(api.writes, model.evidence.nowMs) + simultaneousMs : 0;
+  const servers = hasStalled ? serverStallText(assessment, model, thresholdMs) : undefined;
   const slow = Multimap.of(isProlonged(api, model) ? [] : api.slow, ({ request }) => [request]);
   const slowRequestTexts = [...slow].flatMap(([request, spans]) => {
     const slowestMs = Math.max(...spans.map(({ fromMs, toMs }) => toMs - fromMs));
-    return slowestMs > expectedMs ? `The slowest API ${request} request took ${spanText(slowestMs)}` : [];
+    return slowestMs > thresholdMs ? `The slowest API ${request} request took ${spanText(slowestMs)}` : [];
   });
   return servers === undefined ? slowRequestTexts : [servers, ...slowRequestTexts];
 }

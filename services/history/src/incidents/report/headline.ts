@@ -30,7 +30,7 @@ const failureVerbs: Readonly<Partial<Record<StepKind, string>>> = {
   'container.crashed': 'crashed',
 };
 
-const descriptions: Readonly<Record<string, string>> = {
+const componentDescriptions: Readonly<Record<string, string>> = {
   'etcd-raft': 'An etcd member',
   apiserver: 'An apiserver',
   endpoint: 'The API endpoint',
@@ -118,8 +118,8 @@ function describeRoot(graph: IncidentGraph): Headline {
   const isUnexplained =
     is(root, 'component.silent', 'machine.silent') &&
     graph.events('component.silent').every(({ untilMs }) => untilMs === undefined);
-  const doubt = isUnexplained ? ' (disconnected, paused or dead: the reason is unknown)' : '';
-  return { title, failure: `${singleVictimText(graph, verb) ?? title}${doubt}` };
+  const caveat = isUnexplained ? ' (disconnected, paused or dead: the reason is unknown)' : '';
+  return { title, failure: `${singleVictimText(graph, verb) ?? title}${caveat}` };
 }
 
 function verbOf(event: Event): string | undefined {
@@ -161,7 +161,7 @@ function singleVictimText(graph: IncidentGraph, verb: string): string | undefine
   const [name] = victims;
   const kind = name && componentKindOf(name);
   if (name === undefined || kind === undefined || victims.length > 1) return undefined;
-  let description = descriptions[kind];
+  let description = componentDescriptions[kind];
   if (wasMissed(graph, 'raft.leaderLost', name)) description = 'The etcd leader';
   if (wasMissed(graph, 'lease.holderLost', name)) description = `The active ${kind}`;
   const who = description === undefined ? name : `${description}, ${name},`;

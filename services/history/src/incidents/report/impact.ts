@@ -58,7 +58,7 @@ export function impactOf(
       ? ['Durations and counts are lower bounds, because they omit the middle of this long crash loop']
       : []),
     ...observerCaveats(assessment),
-    ...hopCaveats(assessment, model),
+    ...lostConnectionCaveats(assessment, model),
     ...apiCaveats(assessment, model),
     ...serviceCaveats(assessment, nowMs),
   ].map(sentence);
@@ -81,8 +81,8 @@ function componentOutageLines(
 ): ImpactLine[] {
   const { nowMs, isProxyInKernel } = evidence;
   // After a stop of the whole cluster, a component is listed only if it came back later than the pods.
-  const endsMs = services.flatMap(({ down }) => down.at(-1)?.toMs ?? []);
-  const servingMs = endsMs.length === 0 ? 0 : Math.min(...endsMs);
+  const outageEndTimesMs = services.flatMap(({ down }) => down.at(-1)?.toMs ?? []);
+  const servingMs = outageEndTimesMs.length === 0 ? 0 : Math.min(...outageEndTimesMs);
   const isNotable = ({ toMs }: Span) => !graph.has('cluster.ended') || toMs > servingMs;
   const byKind = Multimap.of(totalFailures.filter(isNotable), ({ componentKind }) => [componentKind]);
   const componentLines = [...byKind].flatMap(([kind, spans]) => {
@@ -133,7 +133,7 @@ function observerCaveats({ observed }: Assessment): string[] {
  * Warns that the number of failed connections is unknown, because a failed proxy or node cannot count the
  * connections that it has lost.
  */
-function hopCaveats({ graph, totalFailures, observed }: Assessment, { evidence }: ClusterModel): string[] {
+function lostConnectionCaveats({ graph, totalFailures, observed }: Assessment, { evidence }: ClusterModel): string[] {
   if (graph.has('cluster.ended')) return [];
   const { nowMs, isProxyInKernel } = evidence;
   const components = graph.components();
@@ -142,13 +142,13 @@ function hopCaveats({ graph, totalFailures, observed }: Assessment, { evidence }
       ({ componentKind }) => componentKind in totalFailureLines && isOneOf(name, componentKind),
     );
   const isBypassed = (name: string) => isProxyInKernel && isOneOf(name, 'kube-proxy');
-  const hops = observed.blindSpots.filter(
+  const proxyBlindSpots = observed.blindSpots.filter(
     ({ hides, observer }) =>
       hides === 'services' &&
       components.includes(observer) &&
       (isBypassed(observer) || !isDescribed(observer)),
   );
-  return [...Multimap.of(hops, ({ reason }) => [reason])].map(([reason, spots]) => {
+  return [...Multimap.of(proxyBlindSpots, ({ reason }) => [reason])].map(([reason, spots]) => {
     const componentNames = listText([...new Set(spots.map(({ observer }) => observer))]);
     if (spots.every(({ observer }) => isBypassed(observer))) {
       return `Without ${componentNames}, the nftables rules were not updated, and the number of failed connections is unknown`;

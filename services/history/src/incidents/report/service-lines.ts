@@ -28,14 +28,14 @@ const builtInNames: Readonly<Record<string, string>> = {
 /** Returns at most one line for each Service. */
 export function serviceLines(assessment: Assessment, nowMs: number): ImpactLine[] {
   const { services, symptoms, observed } = assessment;
-  const described = new Set([
+  const describedSubjects = new Set([
     ...services.map(({ measured }) => `service/${measured.service}`),
     ...symptoms.map(({ onset }) => onset.subject),
   ]);
   return [
     ...services.map((impact) => describeClientFailure(impact, assessment, nowMs) ?? describeOutage(impact, nowMs)),
     ...observed.services
-      .filter(({ service }) => !described.has(`service/${service}`) && !(service in builtInNames))
+      .filter(({ service }) => !describedSubjects.has(`service/${service}`) && !(service in builtInNames))
       .flatMap((service) =>
         service.outages.length > 0
           ? describeUnattributed(service, assessment, nowMs)
@@ -153,10 +153,10 @@ function riskText(
 ): string | undefined {
   const nodesWithoutProxy = nodes.filter((name) => proxyOutages.some(({ node }) => node === name));
   if (nodesWithoutProxy.length > 0) return `its pods on ${listText(nodesWithoutProxy)} lost access to DNS and Services`;
-  const hits = disturbed.filter(({ onset }) => graph.links.has(onset));
-  if (hits.length === 0 || readiness?.lowest !== readiness?.initial) return undefined;
+  const disturbances = disturbed.filter(({ onset }) => graph.links.has(onset));
+  if (disturbances.length === 0 || readiness?.lowest !== readiness?.initial) return undefined;
   const pod = readiness?.initial === 1 ? 'the pod' : 'at least one pod';
-  return hits.some(({ stopsPods }) => stopsPods)
+  return disturbances.some(({ stopsPods }) => stopsPods)
     ? `${pod} was dead or unresponsive`
     : `the fault disrupted the network of ${pod}`;
 }

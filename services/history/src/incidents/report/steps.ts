@@ -40,9 +40,9 @@ export function eventText(event: Event): string {
  */
 function stepText(event: Event, graph: IncidentGraph): string {
   const { isPowerOff, includesPods, targets } = graph.root;
-  const [healing] = graph.events('fault.healed');
+  const [healEvent] = graph.events('fault.healed');
   const text = eventText(event);
-  const isActive = is(graph.root, 'fault.injected') && event.timeMs < (healing?.timeMs ?? forever);
+  const isActive = is(graph.root, 'fault.injected') && event.timeMs < (healEvent?.timeMs ?? forever);
   if (!isActive || !includesPods) return text;
   if (isPowerOff && targets.includes(event.name)) {
     if (is(event, 'component.stopping')) return 'loses power';
@@ -70,12 +70,12 @@ export function numberedSteps({ graph, outcomes }: Assessment): IncidentStep[] {
     );
   }
   const keepsMain = graph.omission === undefined && main.size <= stepsMax / 2;
-  const edge = Math.floor((stepsMax - (keepsMain ? main.size : 0)) / 2);
+  const stepsPerEnd = Math.floor((stepsMax - (keepsMain ? main.size : 0)) / 2);
   const retainedEvents = [...shownMs]
     .sort(([, a], [, b]) => a - b)
     .filter(
       ([event], index, { length }) =>
-        length <= stepsMax || index < edge || index >= length - edge || (keepsMain && main.has(event)),
+        length <= stepsMax || index < stepsPerEnd || index >= length - stepsPerEnd || (keepsMain && main.has(event)),
     );
   const stepNumbers = new Map(retainedEvents.map(([event], index) => [event, index + 1]));
   return retainedEvents.map(([event, timeMs], index) => ({

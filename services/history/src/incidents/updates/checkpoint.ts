@@ -64,7 +64,7 @@ export function advanceCheckpoint(previous: Checkpoint, analysis: Analysis, atMs
   const tracked = analysis.incidents.filter(({ finalMs }) => finalMs >= atMs);
   const oldestMs = Math.min(atMs, ...tracked.map(({ incident }) => incident.startMs)) - longestTimeoutMs;
   const past = pastStatesOf(analysis.measurements, { fromMs: oldestMs, toMs: atMs });
-  const expected = serializeConclusions(analysis, tracked, atMs);
+  const expectedConclusions = serializeConclusions(analysis, tracked, atMs);
   const needed = neededItems(analysis, tracked, evidenceFromMs);
   const wasPinned = new Set(previous.pinned.flat());
   let { evidence } = analysis.model;
@@ -74,7 +74,7 @@ export function advanceCheckpoint(previous: Checkpoint, analysis: Analysis, atMs
     if (batch.length === 0) continue;
     const reduced = withoutItems(evidence, new Set(batch));
     const trial = analyzeAfter(atMs, reduced, past);
-    if (serializeConclusions(trial, trial.incidents, atMs) === expected) evidence = reduced;
+    if (serializeConclusions(trial, trial.incidents, atMs) === expectedConclusions) evidence = reduced;
     else pinned.push(batch);
   }
   evidence = withShorterCrashLoops(evidence, {

@@ -5,7 +5,7 @@ import { covers } from '../model/spans.js';
 import { type EvidenceItem, withoutItems } from './retention.js';
 
 /** A crash loop retains this many events at each end, which is more than its report shows. */
-const edgeCount = 300;
+const eventsPerEnd = 300;
 /** The minimum number of events to remove at once, because each removal requires an extra analysis. */
 const batchMin = 200;
 
@@ -65,21 +65,21 @@ function middleOf(
   { records, beforeMs }: Context,
 ): { readonly items: readonly EvidenceItem[]; readonly omission: Omission } | undefined {
   const middleEvents = [...graph.links.keys()]
-    .slice(edgeCount, -edgeCount)
+    .slice(eventsPerEnd, -eventsPerEnd)
     .filter(({ timeMs }) => timeMs < beforeMs);
   const crashes = middleEvents.filter((event) => is(event, 'container.crashed', 'container.unhealthy'));
   // The removed period ends just before a crash, so that the remaining events have their causes.
   const period = { fromMs: middleEvents[0]?.timeMs ?? 0, toMs: (crashes.at(-1)?.timeMs ?? 0) - 1 };
-  const events = new Set(middleEvents.filter((event) => isPartOfLoop(event) && covers(period, event.timeMs)));
-  for (const { openedBy } of progress.open) events.delete(openedBy);
+  const removableEvents = new Set(middleEvents.filter((event) => isPartOfLoop(event) && covers(period, event.timeMs)));
+  for (const { openedBy } of progress.open) removableEvents.delete(openedBy);
   for (const { openedBy, closedBy } of graph.conditions) {
-    if (closedBy !== undefined && !events.has(openedBy)) events.delete(closedBy);
+    if (closedBy !== undefined && !removableEvents.has(openedBy)) removableEvents.delete(closedBy);
   }
-  if (events.size < batchMin) return undefined;
+  if (removableEvents.size < batchMin) return undefined;
   const samples = services.flatMap(({ failures }) => failures).filter(({ toMs }) => covers(period, toMs));
   const { subject, timeMs } = graph.root;
   return {
-    items: [...[...events].flatMap(({ arrival }) => records[arrival] ?? []), ...samples],
+    items: [...[...removableEvents].flatMap(({ arrival }) => records[arrival] ?? []), ...samples],
     omission: {
       root: { subject, timeMs },
       stepCount: 0,

@@ -1,5 +1,5 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
-import { type IncidentArchive, type Entry, isListed, isOpen } from '../archive.js';
+import { type IncidentArchive, type ArchiveEntry, isListed, isOpen } from '../archive.js';
 import type { ExplainedIncident } from '../explain.js';
 import { Multimap } from '../model/multimap.js';
 import { covers, forever, widened } from '../model/spans.js';
@@ -21,14 +21,14 @@ export async function applyUpdate(archive: IncidentArchive, { incidents, originM
   const recent = incidents.filter(({ incident }) => incident.startMs >= originMs);
   const matches = match(recent, candidates);
   const ids = new Map<ExplainedIncident, number>();
-  for (const explained of recent) {
-    const { incident, marks, finalMs } = explained;
-    const entry = matches.get(explained);
+  for (const explainedIncident of recent) {
+    const { incident, marks, finalMs } = explainedIncident;
+    const entry = matches.get(explainedIncident);
     // Do not recreate an expired incident. Its steps may still exist, because they are deleted one log
     // segment at a time.
     if (entry === undefined && archive.hasExpired(incident)) continue;
     const id = entry?.summary.id ?? archive.nextId();
-    ids.set(explained, id);
+    ids.set(explainedIncident, id);
     if (entry !== undefined && isLegacy(entry)) continue;
     // An incident that an earlier kubelab version stored has no measurements, so its effect stays unset.
     const effect = entry !== undefined && entry.summary.effect === undefined ? undefined : incident.effect;
@@ -61,15 +61,15 @@ export async function applyUpdate(archive: IncidentArchive, { incidents, originM
  */
 function match(
   incidents: readonly ExplainedIncident[],
-  candidates: readonly Entry[],
-): Map<ExplainedIncident, Entry> {
-  const matches = new Map<ExplainedIncident, Entry>();
+  candidates: readonly ArchiveEntry[],
+): Map<ExplainedIncident, ArchiveEntry> {
+  const matches = new Map<ExplainedIncident, ArchiveEntry>();
   for (const entries of [candidates.filter(isListed), candidates.filter((entry) => !isListed(entry))]) {
     const unmatched = new Set(entries);
-    const matchBy = (find: (explained: ExplainedIncident) => readonly Entry[]) => {
-      for (const explained of incidents.filter((other) => !matches.has(other))) {
-        const entry = find(explained).find((candidate) => unmatched.delete(candidate));
-        if (entry !== undefined) matches.set(explained, entry);
+    const matchBy = (findEntries: (explainedIncident: ExplainedIncident) => readonly ArchiveEntry[]) => {
+      for (const explainedIncident of incidents.filter((other) => !matches.has(other))) {
+        const entry = findEntries(explainedIncident).find((candidate) => unmatched.delete(candidate));
+        if (entry !== undefined) matches.set(explainedIncident, entry);
       }
     };
     // If an incident was split, the part that contains its first failure keeps the ID.
@@ -90,13 +90,13 @@ function beginsWith({ startMs, subjects }: IncidentSummary, subject: string, tim
   return Math.abs(startMs - timeMs) < timingErrorMs && subjects.includes(subject);
 }
 
-function successorOf(entry: Entry, incidents: readonly ExplainedIncident[]): ExplainedIncident | undefined {
+function successorOf(entry: ArchiveEntry, incidents: readonly ExplainedIncident[]): ExplainedIncident | undefined {
   const {
     summary,
     marks: [firstMark = ''],
   } = entry;
-  const exact = incidents.find(({ marks }) => marks.includes(firstMark));
-  if (exact !== undefined || !isListed(entry)) return exact;
+  const exactMatch = incidents.find(({ marks }) => marks.includes(firstMark));
+  if (exactMatch !== undefined || !isListed(entry)) return exactMatch;
   // The event of an unexplained API stall disappears when its cause is found.
   const ownsStall = ({ incident }: ExplainedIncident) =>
     summary.subjects.includes('api/all') &&
@@ -111,6 +111,6 @@ function successorOf(entry: Entry, incidents: readonly ExplainedIncident[]): Exp
 }
 
 /** An incident that an earlier version has resolved stays as it was stored. */
-function isLegacy({ summary }: Entry): boolean {
+function isLegacy({ summary }: ArchiveEntry): boolean {
   return summary.effect?.timelines === undefined && summary.state === 'resolved';
 }

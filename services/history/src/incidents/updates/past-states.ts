@@ -63,12 +63,12 @@ export function shortened(past: PastStates): PastStates {
 export function withPastStates(past: PastStates, measured: Measurements): Measurements {
   const later = { fromMs: past.untilMs, toMs: forever };
   const unobserved: StateSpan[] = [{ ...later, state: 'not-observed', evidence: [] }];
-  const appendCurrent = (earlier: TargetStates, currentStates: TargetStates | undefined): TargetStates => ({
-    ...earlier,
-    spans: concatSpans(earlier.spans, clipSpans(currentStates?.spans ?? unobserved, later)),
+  const appendCurrent = (earlierStates: TargetStates, currentStates: TargetStates | undefined): TargetStates => ({
+    ...earlierStates,
+    spans: concatSpans(earlierStates.spans, clipSpans(currentStates?.spans ?? unobserved, later)),
   });
-  const merged = (earlier: readonly TargetStates[], currentStates: readonly TargetStates[]): TargetStates[] => {
-    const allTargets = [...earlier, ...currentStates];
+  const merged = (earlierStates: readonly TargetStates[], currentStates: readonly TargetStates[]): TargetStates[] => {
+    const allTargets = [...earlierStates, ...currentStates];
     // A Service has one unnamed port until a sample names its ports.
     const namedTargets = allTargets.some(({ port }) => port !== undefined)
       ? allTargets.filter(({ port }) => port !== undefined)
@@ -77,7 +77,7 @@ export function withPastStates(past: PastStates, measured: Measurements): Measur
       (states) => {
         const matches = ({ target, port = states.port }: TargetStates) =>
           target === states.target && port === states.port;
-        const pastMatch = earlier.find(matches);
+        const pastMatch = earlierStates.find(matches);
         return pastMatch === undefined
           ? states
           : appendCurrent({ ...states, spans: pastMatch.spans }, currentStates.find(matches));
@@ -97,12 +97,12 @@ export function withPastStates(past: PastStates, measured: Measurements): Measur
   };
 }
 
-function concatSpans(earlier: readonly StateSpan[], later: readonly StateSpan[]): StateSpan[] {
-  const last = earlier.at(-1);
+function concatSpans(earlierStates: readonly StateSpan[], later: readonly StateSpan[]): StateSpan[] {
+  const last = earlierStates.at(-1);
   const [first] = later;
   if (last === undefined || last.state !== first?.state || last.isPartial !== first.isPartial) {
-    return [...earlier, ...later];
+    return [...earlierStates, ...later];
   }
   const evidence = [...new Set([...last.evidence, ...first.evidence])].sort();
-  return [...earlier.slice(0, -1), { ...last, toMs: first.toMs, evidence }, ...later.slice(1)];
+  return [...earlierStates.slice(0, -1), { ...last, toMs: first.toMs, evidence }, ...later.slice(1)];
 }

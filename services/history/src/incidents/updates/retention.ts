@@ -34,7 +34,7 @@ export function itemsBefore(evidence: RetainedEvidence, timeMs: number): Evidenc
   return [...evidence.records, ...samplesIn(evidence)].filter((item) => timeOf(item) < timeMs);
 }
 
-function filtered(
+function filterEvidence(
   { records, services, apiConnections = [] }: RetainedEvidence,
   isWanted: (item: EvidenceItem) => boolean,
 ): RetainedEvidence {
@@ -50,14 +50,14 @@ function filtered(
 }
 
 export function withoutItems(evidence: Evidence, items: ReadonlySet<EvidenceItem>): Evidence {
-  return { ...evidence, ...filtered(evidence, (item) => !items.has(item)) };
+  return { ...evidence, ...filterEvidence(evidence, (item) => !items.has(item)) };
 }
 
 /** Returns the items before the end of the period, and the endpoints that Services had during it. */
 export function selectRetained(evidence: Evidence, { fromMs, toMs }: Span): RetainedEvidence {
   const samples = samplesIn(evidence).sort((a, b) => a.toMs - b.toMs);
-  const excess = new Set<EvidenceItem>(samples.slice(0, -samplesMax));
-  const oldEvidence = filtered(evidence, (item) => timeOf(item) < toMs && !excess.has(item));
+  const excessSamples = new Set<EvidenceItem>(samples.slice(0, -samplesMax));
+  const oldEvidence = filterEvidence(evidence, (item) => timeOf(item) < toMs && !excessSamples.has(item));
   const within = <Point extends { readonly timeMs: number }>(points: readonly Point[]): Point[] =>
     points
       .filter(({ timeMs }, index) => timeMs < toMs && (points[index + 1]?.timeMs ?? forever) >= fromMs)

@@ -107,8 +107,8 @@ export class IncidentTracker {
 }
 
 function sliceEndMs(recordTimes: readonly number[], fromMs: number): number {
-  const fullMs = recordTimes[recordTimes.findLastIndex((timeMs) => timeMs < fromMs) + slice.records] ?? forever;
-  return Math.min(fromMs + slice.maxMs, Math.max(fromMs + slice.minMs, fullMs));
+  const fullAtMs = recordTimes[recordTimes.findLastIndex((timeMs) => timeMs < fromMs) + slice.records] ?? forever;
+  return Math.min(fromMs + slice.maxMs, Math.max(fromMs + slice.minMs, fullAtMs));
 }
 
 /** Returns the evidence about the period up to an earlier time. */

@@ -1,7 +1,7 @@
-import { type Counter, exportSettings, type OtlpPost, otlpClient } from '@kubelab/telemetry';
+import { type Counter, readExportSettings, type OtlpPost, otlpClient } from '@kubelab/telemetry';
 import { waitForAbort, DiskError } from '@kubelab/world';
 import type { RecorderContext } from '../../recorder.js';
-import { type FollowResult, follow, formatPosition, parsePosition } from '../follow.js';
+import { type FollowResult, readLinesAfter, formatPosition, parsePosition } from '../follow.js';
 import { Pace } from '../pace.js';
 import { Scanner } from '../scanner.js';
 import { selectAll } from '../selection.js';
@@ -34,11 +34,11 @@ export async function startExport(
   context: Context,
   store: LogStore,
   connect = otlpClient,
-): Promise<{ readonly ended: Promise<void> } | undefined> {
+): Promise<{ readonly done: Promise<void> } | undefined> {
   const { world, telemetry, folder, otel } = context;
   const { log } = telemetry;
   const positionPath = `${folder.path}/logs-exported`;
-  const settings = exportSettings('logs', otel, log);
+  const settings = readExportSettings('logs', otel, log);
   const hasPosition = await world.disk.exists(positionPath);
   if (settings === undefined) {
     // Forget the position, so that enabling the export later does not send old lines.
@@ -50,7 +50,7 @@ export async function startExport(
   const post = connect({ url, headers, contentType: encoding.contentType, deadlineMs, log });
   const saved = hasPosition ? new TextDecoder().decode(await world.disk.readFile(positionPath)) : '';
   const offsets = parsePosition(store, saved) ?? store.endOffsets();
-  return { ended: new Exporter({ ...context, store, post, encoding, positionPath }, offsets).run() };
+  return { done: new Exporter({ ...context, store, post, encoding, positionPath }, offsets).run() };
 }
 
 interface ExporterDependencies extends Context {
@@ -63,7 +63,7 @@ interface ExporterDependencies extends Context {
 
 class Exporter {
   readonly #dependencies: ExporterDependencies;
-  readonly #exported: Counter;
+  readonly #exportedCounter: Counter;
   #offsets: readonly LogOffset[];
   #savedMs = 0;
   #isFailing = false;
@@ -74,10 +74,10 @@ class Exporter {
     this.#offsets = offsets;
     // The name that OpenTelemetry's SDKs use for their own metric.
     const help = 'Number of exported log lines. Those with an error_type were not accepted by the receiver.';
-    this.#exported = dependencies.telemetry.metrics.counter('otel_sdk_exporter_log_exported_total', help, [
+    this.#exportedCounter = dependencies.telemetry.metrics.counter('otel_sdk_exporter_log_exported_total', help, [
       'error_type',
     ]);
-    this.#exported.add({ error_type: '' }, 0);
+    this.#exportedCounter.add({ error_type: '' }, 0);
   }
 
   async run(): Promise<void> {
@@ -106,7 +106,7 @@ class Exporter {
     if (store.parts.some(isBehind)) this.#reportOverrun();
     try {
       const scanner = new Scanner(selectAll, new Pace(world, new AbortController().signal));
-      const { lines, offsets } = await follow(store, scanner, this.#offsets, batchLimits);
+      const { lines, offsets } = await readLinesAfter(store, scanner, this.#offsets, batchLimits);
       if (lines.length > 0 && !(await this.#deliver(lines))) return false;
       this.#offsets = offsets;
       if (world.clock.monotonicMs() - this.#savedMs >= saveEveryMs) await this.#save();
@@ -128,10 +128,10 @@ class Exporter {
       if ('body' in response || !response.isRetryable) {
         const rejected =
           'body' in response ? Math.min(lines.length, encoding.rejected(response.body)) : lines.length;
-        this.#exported.add({ error_type: '' }, lines.length - rejected);
+        this.#exportedCounter.add({ error_type: '' }, lines.length - rejected);
         if (rejected === 0) this.#isFailing = false;
         else {
-          this.#exported.add({ error_type: 'rejected' }, rejected);
+          this.#exportedCounter.add({ error_type: 'rejected' }, rejected);
           this.#warnOnce(response.problem, 'the OTLP receiver rejects log lines; they are not sent again');
         }
         return true;

@@ -8,9 +8,9 @@ import { PodSyncLoop } from '../../pod/sync-loop.js';
 import { TimingWheel } from '../../runtime/hollow/timing-wheel.js';
 import { kubeletPage } from '../../streaming/pages.js';
 import { streamingHandlers } from '../../streaming/service.js';
-import { hollowLogs } from '../hollow-logs.js';
+import { createHollowLogHandler } from '../hollow-logs.js';
 import { HollowNodes } from '../hollow-nodes.js';
-import { hollowUsage } from '../hollow-usage.js';
+import { reportHollowUsage } from '../hollow-usage.js';
 import { requireApiserver } from '../only-apiservers.js';
 import type { SimulatedMachine } from './contract.js';
 import { memoryLogShipment } from './log-shipment.js';
@@ -95,10 +95,10 @@ function kubeletService(
   return {
     unary: {
       'kubelet.page': kubeletPage(() => podSyncLoop.pods()),
-      'kubelet.stats': () => ({ head: hollowUsage(nodes, world.clock.nowMs()), payload: noBytes }),
+      'kubelet.stats': () => ({ head: reportHollowUsage(nodes, world.clock.nowMs()), payload: noBytes }),
     },
     stream: {
-      'kubelet.containerLogs': hollowLogs(world, () => node),
+      'kubelet.containerLogs': createHollowLogHandler(world, () => node),
       ...streamingHandlers({ world, runtime }),
     },
     authorize: requireApiserver,

@@ -65,9 +65,9 @@ export class Allocations {
     const { uid = '', namespace = 'default', name } = pod.metadata;
     const key = `${namespace}/${name}`;
     const currentAllocation = this.#allocationsByUid.get(uid) ?? this.#initialAllocation(pod, key);
-    const differs = ({ name: containerName, resources = {} }: Container) =>
+    const differsFromAllocation = ({ name: containerName, resources = {} }: Container) =>
       !deepEqual(currentAllocation.containers.get(containerName) ?? {}, resources);
-    if (!resizableContainers(pod).some(differs)) {
+    if (!resizableContainers(pod).some(differsFromAllocation)) {
       this.#allocationsByUid.set(uid, currentAllocation.pending === undefined ? currentAllocation : { ...currentAllocation, pending: undefined });
       return pod;
     }
@@ -115,9 +115,9 @@ export class Allocations {
     return { key, containers, used: podRequestsOf(withAmounts(pod, containers)), pending: undefined };
   }
 
-  #retryWaiting(except: string): void {
+  #retryWaiting(excludedUid: string): void {
     for (const [uid, { key, pending }] of this.#allocationsByUid)
-      if (uid !== except && pending?.reason === 'Deferred') this.#retry(key);
+      if (uid !== excludedUid && pending?.reason === 'Deferred') this.#retry(key);
   }
 }
 

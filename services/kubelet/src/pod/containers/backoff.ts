@@ -49,7 +49,7 @@ export class Backoff {
   }
 
   /** Returns the delay to save across kubelet restarts, or undefined if the key never failed. */
-  heldMs(key: string): number | undefined {
+  recordedDelayMs(key: string): number | undefined {
     return this.#entries.get(key)?.delayMs;
   }
 

@@ -59,7 +59,7 @@ export class ContainerSteps {
   /**
    * Records a container exit, at most once per run. `isFinal` means that the container will not be restarted.
    */
-  ended(context: ContainerContext, run: ContainerStatus, { isFinal }: { readonly isFinal: boolean }): void {
+  recordExit(context: ContainerContext, run: ContainerStatus, { isFinal }: { readonly isFinal: boolean }): void {
     const { pod, container, containerState, podState } = context;
     const tracer = this.#tracer;
     const isExpected = run.interrupted === true || (isFinal && run.exitCode === 0);

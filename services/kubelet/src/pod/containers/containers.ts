@@ -23,7 +23,7 @@ import type { ContainerSyncState, PodSyncState } from '../memory.js';
 import type { PodAction } from '../plan.js';
 import { podSpan } from '../pod-spans.js';
 import { ConfigError, buildContainerEnv, type EnvSources, expandVariables } from '../sources/env.js';
-import { goDuration, graceMsOf, mountsOf } from '../spec.js';
+import { formatGoDuration, graceMsOf, mountsOf } from '../spec.js';
 import type { PendingOperations } from '../starts.js';
 import type { StatusReporter } from '../status/report.js';
 import { terminationLogOf } from '../status/termination-message.js';
@@ -54,7 +54,7 @@ export interface ContainerManagerDependencies {
   readonly stopper: PodStopper;
   readonly reporter: StatusReporter;
   readonly sources: (pod: Pod, podState: PodSyncState, sandbox: PodSandbox) => EnvSources;
-  readonly event: PodStopperDependencies['event'];
+  readonly recordEvent: PodStopperDependencies['recordEvent'];
   readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
 }
 
@@ -99,13 +99,13 @@ export class ContainerManager {
         return Number.POSITIVE_INFINITY;
       case 'finish':
         if (prepared.pod.spec?.containers.includes(container))
-          this.#steps.ended(context, action.run, { isFinal: true });
+          this.#steps.recordExit(context, action.run, { isFinal: true });
         containerState.waiting = undefined;
         return Number.POSITIVE_INFINITY;
       case 'check':
         return this.#checkRunning(context, action.run);
       case 'start': {
-        if (action.after !== undefined) this.#steps.ended(context, action.after, { isFinal: false });
+        if (action.after !== undefined) this.#steps.recordExit(context, action.after, { isFinal: false });
         const waitMs = action.after === undefined ? 0 : this.#applyBackOff(context, action.after);
         return waitMs > 0 ? waitMs : this.#startContainer(context, action.attempt, action.after);
       }
@@ -131,10 +131,10 @@ export class ContainerManager {
     const savedBackoffMs = run.annotations?.[backoffAnnotation];
     backoff.restore(key, savedBackoffMs === undefined ? undefined : Number(savedBackoffMs), run.createdAtMs);
     // Kubernetes kills and restarts an unhealthy container in one sync, which knows only the previous exit.
-    const exitMs = world.isStrict && containerState.unhealthyRun === run.id ? containerState.lastExitMs : run.finishedAtMs;
+    const exitedAtMs = world.isStrict && containerState.unhealthyRun === run.id ? containerState.lastExitMs : run.finishedAtMs;
     containerState.lastExitMs = run.finishedAtMs;
-    if (run.interrupted === true || exitMs === undefined) return 0;
-    const remainingMs = backoff.remainingMs(key, exitMs, world.clock.nowMs());
+    if (run.interrupted === true || exitedAtMs === undefined) return 0;
+    const remainingMs = backoff.remainingMs(key, exitedAtMs, world.clock.nowMs());
     if (remainingMs <= 0) {
       backoff.recordAttempt(key, world.clock.nowMs());
       return 0;
@@ -142,10 +142,10 @@ export class ContainerManager {
     const podName = `${pod.metadata.name}_${pod.metadata.namespace}(${sandbox.uid})`;
     if (containerState.waiting?.reason !== 'CrashLoopBackOff') {
       const message = `Back-off restarting failed container ${container.name} in pod ${podName}`;
-      this.#event(context, 'Warning', 'BackOff', message);
+      this.#recordEvent(context, 'Warning', 'BackOff', message);
     }
     containerState.backOffMs = backoff.delayMs(key);
-    const delay = goDuration(containerState.backOffMs);
+    const delay = formatGoDuration(containerState.backOffMs);
     containerState.waiting = {
       reason: 'CrashLoopBackOff',
       message: `back-off ${delay} restarting failed container=${container.name} pod=${podName}`,
@@ -166,7 +166,7 @@ export class ContainerManager {
     containerState.resizeError = undefined;
     if (step === 'none') return true;
     if (step === 'restart') {
-      this.#event(context, 'Normal', 'Killing', `Container ${container.name} resize requires restart`);
+      this.#recordEvent(context, 'Normal', 'Killing', `Container ${container.name} resize requires restart`);
       await reporter.report(pod, podState, sandbox);
       await stopper.stop(pod, run, sandbox, graceMsOf(pod));
       return false;
@@ -187,12 +187,12 @@ export class ContainerManager {
   async #startContainer(context: ContainerContext, attempt: number, previousRun: ContainerStatus | undefined): Promise<number> {
     const { runtime, pendingOperations } = this.#dependencies;
     const { pod, container, containerState, sandbox } = context;
-    const event = (...args: [type: 'Normal' | 'Warning', reason: string, message: string]) =>
-      this.#event(context, ...args);
+    const recordEvent = (...args: [type: 'Normal' | 'Warning', reason: string, message: string]) =>
+      this.#recordEvent(context, ...args);
     const imageKey = `${sandbox.uid}/${container.name}/image`;
     const secret = (name: string) => this.#dependencies.sources(pod, context.podState, sandbox).secret(name);
     const pullRetryMs = await ensureImages(
-      { ...this.#dependencies, event, pod, secret, runtimeHandler: sandbox.runtimeHandler },
+      { ...this.#dependencies, recordEvent, pod, secret, runtimeHandler: sandbox.runtimeHandler },
       container,
       containerState,
       imageKey,
@@ -204,14 +204,14 @@ export class ContainerManager {
     try {
       const config = await this.#buildConfig(context, attempt);
       const id = await pendingOperations.run(() => runtime.CreateContainer(sandbox.id, config));
-      event('Normal', 'Created', `Created container: ${container.name}`);
+      recordEvent('Normal', 'Created', `Created container: ${container.name}`);
       const unenforcedLimits = runtime.UnenforcedPodLimits?.(sandbox.id) ?? [];
       const unenforced = [
         ...unenforcedSettings(this.#dependencies.world, pod, container, unenforcedLimits),
         ...describeMissingCapabilities(runtime.MissingCapabilities?.(id) ?? []),
       ];
       if (unenforced.length > 0)
-        event(
+        recordEvent(
           'Warning',
           notEnforcedReason,
           `Container ${container.name} runs without ${unenforced.join(', ')}`,
@@ -222,7 +222,7 @@ export class ContainerManager {
       containerState.actuatedOfPod = pod.spec?.resources ?? {};
       span?.end();
       this.#steps.started(context, previousRun, 'starts');
-      event('Normal', 'Started', `Started container ${container.name}`);
+      recordEvent('Normal', 'Started', `Started container ${container.name}`);
       containerState.waiting = undefined;
       return (await this.#postStart(context, id)) ?? (await this.#startProbes(context, id));
     } catch (error) {
@@ -233,7 +233,7 @@ export class ContainerManager {
       const isFinalFailure =
         reason === 'RunContainerError' && !restarts(pod, container, { exitCode: startErrorExitCode });
       containerState.waiting = isFinalFailure ? undefined : { reason, message: error.message };
-      event('Warning', 'Failed', `Error: ${error.message}`);
+      recordEvent('Warning', 'Failed', `Error: ${error.message}`);
       return isFinalFailure ? 1 : failureRetryMs;
     }
   }
@@ -243,7 +243,7 @@ export class ContainerManager {
     const envs = await buildContainerEnv(pod, container, this.#dependencies.sources(pod, podState, sandbox));
     const expand = (texts: readonly string[] | undefined) =>
       (texts ?? []).map((text) => expandVariables(text, envs));
-    const savedBackoffMs = this.#dependencies.backoff.heldMs(`${sandbox.uid}/${container.name}`);
+    const savedBackoffMs = this.#dependencies.backoff.recordedDelayMs(`${sandbox.uid}/${container.name}`);
     return {
       name: container.name,
       attempt,
@@ -270,8 +270,8 @@ export class ContainerManager {
    * Returns the id of the container whose PID namespace an ephemeral container joins (`targetContainerName`).
    */
   async #pidTarget({ pod, container, sandbox }: ContainerContext): Promise<string | undefined> {
-    const ephemeral = pod.spec?.ephemeralContainers?.find(({ name }) => name === container.name);
-    const { targetContainerName: targetName = '' } = ephemeral ?? {};
+    const ephemeralContainer = pod.spec?.ephemeralContainers?.find(({ name }) => name === container.name);
+    const { targetContainerName: targetName = '' } = ephemeralContainer ?? {};
     if (targetName === '' || sandbox.linux?.namespaceOptions.pid !== 'CONTAINER') return undefined;
     const runs = await this.#dependencies.runtime.ListContainers(sandbox.id);
     const run = runs.find(({ name, state }) => name === targetName && state === 'CONTAINER_RUNNING');
@@ -311,8 +311,8 @@ export class ContainerManager {
     const hookTarget = { container, containerId, podIp: sandbox.ip };
     const hookError = await runHook(this.#dependencies, hook, hookTarget, postStartMsMax);
     if (hookError === undefined) return undefined;
-    this.#event(context, 'Warning', 'FailedPostStartHook', 'PostStartHook failed');
-    this.#event(context, 'Normal', 'Killing', 'FailedPostStartHook');
+    this.#recordEvent(context, 'Warning', 'FailedPostStartHook', 'PostStartHook failed');
+    this.#recordEvent(context, 'Normal', 'Killing', 'FailedPostStartHook');
     containerState.waiting = { reason: 'PostStartHookError', message: hookError };
     await this.#dependencies.runtime.StopContainer(containerId, graceMsOf(pod));
     return unmetRetryMs;
@@ -345,14 +345,14 @@ export class ContainerManager {
     const dependencies = {
       ...this.#dependencies,
       ticksMs: containerState.probeTicksMs,
-      unhealthy: (message: string) => this.#event(context, 'Warning', 'Unhealthy', message),
+      unhealthy: (message: string) => this.#recordEvent(context, 'Warning', 'Unhealthy', message),
       span: () => this.#span('probe', context),
       onVerdictChange: (trace?: Traceparent) => queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`, trace),
     };
     const outcome = runProbes(dependencies, { container, containerId: run.id, podIp: sandbox.ip }, containerState.run);
     if (outcome.failed === undefined) return outcome.waitMs;
     const why = `Container ${container.name} failed ${outcome.failed} probe, will be restarted`;
-    this.#event(context, 'Normal', 'Killing', why);
+    this.#recordEvent(context, 'Normal', 'Killing', why);
     this.#steps.unhealthy(context, run, outcome.failed, outcome.probe);
     // A probe may have its own grace period (KEP-2238), which applies when the pod is not being deleted.
     const probeGraceSeconds = outcome.probe.terminationGracePeriodSeconds;
@@ -365,7 +365,7 @@ export class ContainerManager {
     return podSpan(this.#dependencies.tracer, name, pod, container.name, podState.trace);
   }
 
-  #event({ pod, container }: ContainerContext, type: 'Normal' | 'Warning', reason: string, message: string): void {
-    this.#dependencies.event(pod, type, reason, message, container);
+  #recordEvent({ pod, container }: ContainerContext, type: 'Normal' | 'Warning', reason: string, message: string): void {
+    this.#dependencies.recordEvent(pod, type, reason, message, container);
   }
 }

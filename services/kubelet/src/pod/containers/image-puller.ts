@@ -40,7 +40,7 @@ export interface ImagePullerDependencies {
   readonly world: World;
   readonly runtime: ContainerRuntime;
   readonly backoff: Backoff;
-  readonly event: (type: 'Normal' | 'Warning', reason: string, message: string) => void;
+  readonly recordEvent: (type: 'Normal' | 'Warning', reason: string, message: string) => void;
   readonly pod: Pod;
   readonly secret: EnvSources['secret'];
   /** The runtime handler of the pod's sandbox. */
@@ -58,7 +58,7 @@ export async function ensureImage(
   containerState: ContainerSyncState,
   backoffKey: string,
 ): Promise<number | undefined> {
-  const { backoff, world, event } = dependencies;
+  const { backoff, world, recordEvent } = dependencies;
   const { image = '', imagePullPolicy: policy = 'IfNotPresent' } = container;
   if (containerState.pull?.image === image)
     return waitForPull(dependencies, containerState.pull, containerState, backoffKey);
@@ -68,7 +68,7 @@ export async function ensureImage(
   if (presence === 'unpacking') return 1;
   if (presence === 'damaged') return unmetRetryMs * 5;
   if (presence === 'present' && policy !== 'Always') {
-    event('Normal', 'Pulled', `Container image "${image}" already present on machine`);
+    recordEvent('Normal', 'Pulled', `Container image "${image}" already present on machine`);
     return undefined;
   }
   if (presence === 'standIn' && policy === 'Never') {
@@ -78,8 +78,8 @@ export async function ensureImage(
   if (policy === 'Never') {
     const message = `Container image "${image}" is not present with pull policy of Never`;
     if (containerState.waiting?.reason !== 'ErrImageNeverPull') {
-      event('Warning', 'ErrImageNeverPull', message);
-      event('Warning', 'Failed', 'Error: ErrImageNeverPull');
+      recordEvent('Warning', 'ErrImageNeverPull', message);
+      recordEvent('Warning', 'Failed', 'Error: ErrImageNeverPull');
     }
     containerState.waiting = { reason: 'ErrImageNeverPull', message };
     return neverPullRetryMs;
@@ -89,8 +89,8 @@ export async function ensureImage(
   if (remainingMs > 0 && containerState.pullFailed !== undefined) {
     const message = `Back-off pulling image "${image}"`;
     if (containerState.waiting?.reason !== 'ImagePullBackOff') {
-      event('Normal', 'BackOff', message);
-      event('Warning', 'Failed', 'Error: ImagePullBackOff');
+      recordEvent('Normal', 'BackOff', message);
+      recordEvent('Warning', 'Failed', 'Error: ImagePullBackOff');
     }
     const detail = `${message}: ErrImagePull: ${containerState.pullFailed.message}`;
     containerState.waiting = { reason: 'ImagePullBackOff', message: detail };
@@ -122,7 +122,7 @@ export async function ensureImages(
 
 /** Returns undefined if the text is not a valid image name. */
 function parseImageName(
-  { event }: ImagePullerDependencies,
+  { recordEvent }: ImagePullerDependencies,
   image: string,
   containerState: ContainerSyncState,
 ): ImageReference | undefined {
@@ -133,8 +133,8 @@ function parseImageName(
     const detail = `couldn't parse image name "${image}": ${error.message}`;
     const message = `Failed to apply default image tag "${image}": ${detail}`;
     if (containerState.waiting?.reason !== 'InvalidImageName') {
-      event('Warning', 'InspectFailed', message);
-      event('Warning', 'Failed', 'Error: InvalidImageName');
+      recordEvent('Warning', 'InspectFailed', message);
+      recordEvent('Warning', 'Failed', 'Error: InvalidImageName');
     }
     containerState.waiting = { reason: 'InvalidImageName', message };
     return undefined;
@@ -151,7 +151,7 @@ async function presenceOf(
   containerState: ContainerSyncState,
   policy: string,
 ): Promise<'present' | 'standIn' | 'absent' | 'damaged' | 'unpacking'> {
-  const { event } = dependencies;
+  const { recordEvent } = dependencies;
   try {
     const imageStatus = await inspect(dependencies, image, containerState);
     if (imageStatus === 'unpacking') return imageStatus;
@@ -162,8 +162,8 @@ async function presenceOf(
     if (!(error instanceof RuntimeError)) throw error;
     const message = `Failed to inspect image "${image}": ${error.message}`;
     if (containerState.waiting?.message !== message) {
-      event('Warning', 'InspectFailed', message);
-      event('Warning', 'Failed', 'Error: ImageInspectError');
+      recordEvent('Warning', 'InspectFailed', message);
+      recordEvent('Warning', 'Failed', 'Error: ImageInspectError');
     }
     containerState.waiting = { reason: 'ImageInspectError', message };
     return 'damaged';
@@ -179,7 +179,7 @@ async function inspect(
   image: string,
   containerState: ContainerSyncState,
 ): Promise<Image | undefined | 'unpacking'> {
-  const { world, runtime, runtimeHandler, event } = dependencies;
+  const { world, runtime, runtimeHandler, recordEvent } = dependencies;
   const { result, waits } =
     containerState.inspection?.image === image
       ? containerState.inspection
@@ -194,7 +194,7 @@ async function inspect(
   if (waits === silentUnpackWaits) {
     const message = `Unpacking image "${image}"`;
     containerState.waiting = { reason: 'ContainerCreating', message };
-    event('Normal', 'Unpacking', message);
+    recordEvent('Normal', 'Unpacking', message);
   }
   return imageStatus;
 }
@@ -219,7 +219,7 @@ async function mayUseCachedImage(
   }
   if (isEnforced(dependencies.world, feature)) return false;
   const message = `Image "${name}" was pulled with credentials that this pod lacks; Kubernetes would pull it again`;
-  dependencies.event('Warning', notEnforcedReason, message);
+  dependencies.recordEvent('Warning', notEnforcedReason, message);
   return true;
 }
 
@@ -228,9 +228,9 @@ async function startPull(
   image: string,
   reference: ImageReference,
 ): Promise<RunningPull> {
-  const { world, event } = dependencies;
+  const { world, recordEvent } = dependencies;
   const secrets = await pullSecrets(dependencies);
-  event('Normal', 'Pulling', `Pulling image "${image}"`);
+  recordEvent('Normal', 'Pulling', `Pulling image "${image}"`);
   const startedMs = world.clock.monotonicMs();
   const ended = pullWithSecrets(dependencies, { image, reference, secrets }).then(
     (pulled) => {
@@ -247,13 +247,13 @@ async function startPull(
 /**
  * Returns the data of the pod's imagePullSecrets. Admission copies those of the service account to the pod.
  */
-async function pullSecrets({ pod, secret, event }: ImagePullerDependencies): Promise<PullSecretData[]> {
+async function pullSecrets({ pod, secret, recordEvent }: ImagePullerDependencies): Promise<PullSecretData[]> {
   const secretNames = (pod.spec?.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name]));
   const secretContents: (PullSecretData | undefined)[] = [];
   for (const name of secretNames) secretContents.push(await secret(name));
   const missingNames = secretNames.filter((_, index) => secretContents[index] === undefined);
   if (missingNames.length > 0)
-    event(
+    recordEvent(
       'Warning',
       'FailedToRetrieveImagePullSecret',
       `Unable to retrieve some image pull secrets (${missingNames.join(', ')}); attempting to pull the image may not succeed.`,
@@ -303,7 +303,7 @@ async function waitForPull(
   containerState: ContainerSyncState,
   backoffKey: string,
 ): Promise<number | undefined> {
-  const { world, event, backoff } = dependencies;
+  const { world, recordEvent, backoff } = dependencies;
   const { image } = pull;
   const stopWaiting = new AbortController();
   const pause = world.timers.sleep(pullWaitMs, stopWaiting.signal).catch(() => undefined);
@@ -321,8 +321,8 @@ async function waitForPull(
   }
   const { error } = pull.outcome;
   if (!(error instanceof RuntimeError)) throw error;
-  event('Warning', 'Failed', `Failed to pull image "${image}": ${error.message}`);
-  event('Warning', 'Failed', 'Error: ErrImagePull');
+  recordEvent('Warning', 'Failed', `Failed to pull image "${image}": ${error.message}`);
+  recordEvent('Warning', 'Failed', 'Error: ErrImagePull');
   containerState.waiting = { reason: 'ErrImagePull', message: error.message };
   containerState.pullFailed = { atMs: world.clock.nowMs(), message: error.message };
   backoff.recordAttempt(backoffKey, world.clock.nowMs());
@@ -332,29 +332,29 @@ async function waitForPull(
 function reportPull(dependencies: ImagePullerDependencies, name: string, image: Image, tookMs: number): void {
   const { sizeBytes, unreachable, isStandIn } = image;
   if (unreachable === undefined) {
-    const took = duration(tookMs);
+    const took = formatDuration(tookMs);
     const size = sizeBytes === undefined ? '' : `. Image size: ${sizeBytes} bytes.`;
     const message = `Successfully pulled image "${name}" in ${took} (${took} including waiting)${size}`;
-    dependencies.event('Normal', 'Pulled', message);
+    dependencies.recordEvent('Normal', 'Pulled', message);
     return;
   }
   const detail = `its registry cannot be reached: ${unreachable}`;
   if (isStandIn === true) reportStandIn(dependencies, name, detail);
-  else dependencies.event('Warning', 'ImageNotUpdated', `Using the present image "${name}", because ${detail}`);
+  else dependencies.recordEvent('Warning', 'ImageNotUpdated', `Using the present image "${name}", because ${detail}`);
 }
 
-function reportStandIn({ event }: ImagePullerDependencies, name: string, detail: string): void {
-  event('Warning', 'ImageStandIn', `Programs of this machine stand in for image "${name}", because ${detail}`);
+function reportStandIn({ recordEvent }: ImagePullerDependencies, name: string, detail: string): void {
+  recordEvent('Warning', 'ImageStandIn', `Programs of this machine stand in for image "${name}", because ${detail}`);
 }
 
 async function reportProgress(
-  { world, runtime, event }: ImagePullerDependencies,
+  { world, runtime, recordEvent }: ImagePullerDependencies,
   pull: RunningPull,
   containerState: ContainerSyncState,
 ): Promise<void> {
-  const dueMs = progressAtMs[pull.progressEvents];
-  if (dueMs === undefined || runtime.PullProgress === undefined) return;
-  if (world.clock.monotonicMs() - pull.startedMs < dueMs) return;
+  const reportAfterMs = progressAtMs[pull.progressEvents];
+  if (reportAfterMs === undefined || runtime.PullProgress === undefined) return;
+  if (world.clock.monotonicMs() - pull.startedMs < reportAfterMs) return;
   pull.progressEvents += 1;
   const progress = await runtime.PullProgress(pull.image);
   const message =
@@ -362,7 +362,7 @@ async function reportProgress(
       ? `Unpacking image "${pull.image}"`
       : `Still pulling image "${pull.image}"${formatProgress(progress)}`;
   containerState.waiting = { reason: 'ContainerCreating', message };
-  event('Normal', 'Pulling', message);
+  recordEvent('Normal', 'Pulling', message);
 }
 
 function formatProgress({
@@ -378,7 +378,7 @@ function formatProgress({
 }
 
 /** Formats milliseconds as Go does: `532ms`, `2.1s`, `1m2.5s`. */
-export function duration(ms: number): string {
+export function formatDuration(ms: number): string {
   const whole = Math.round(ms);
   if (whole < 1000) return `${whole}ms`;
   const minutes = Math.floor(whole / 60_000);

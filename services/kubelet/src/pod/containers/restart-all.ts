@@ -34,18 +34,18 @@ export function roundOf(pod: Pod, podState: PodSyncState, runs: Runs | undefined
   const allContainers = [...initContainers, ...containers];
   const latest = allContainers.flatMap(({ name }) => runs?.get(name)?.[0] ?? []);
   const latestRoundNumber = Math.max(podState.round ?? 0, ...latest.map(roundNumberOf));
-  const exitOf = ({ name }: Container) =>
+  const exitedRunOf = ({ name }: Container) =>
     latest.find(
       (run) => run.name === name && run.state === 'CONTAINER_EXITED' && roundNumberOf(run) === latestRoundNumber,
     );
   // When a pod completes, the kubelet stops its sidecars. Those exits must not trigger a new round.
   const wasCompleteAt = (timeMs: number) =>
     containers.every((container) => {
-      const run = exitOf(container);
+      const run = exitedRunOf(container);
       return run !== undefined && run.finishedAtMs <= timeMs && !restarts(pod, container, run);
     });
   const needsNewRound = allContainers.some((container) => {
-    const run = exitOf(container);
+    const run = exitedRunOf(container);
     return run !== undefined && restartsAll(container, run) && !wasCompleteAt(run.finishedAtMs);
   });
   const roundNumber = needsNewRound ? latestRoundNumber + 1 : latestRoundNumber;

@@ -13,7 +13,7 @@ export interface PodStopperDependencies {
   readonly log: Logger;
   readonly runtime: ContainerRuntime;
   readonly probeClient?: ProbeClient;
-  readonly event: (
+  readonly recordEvent: (
     pod: Pod,
     type: 'Normal' | 'Warning',
     reason: string,
@@ -57,7 +57,7 @@ export class PodStopper {
    * of the grace period.
    */
   async stop(pod: Pod, containerRun: ContainerStatus, sandbox: PodSandbox, graceMs: number): Promise<void> {
-    const { world, runtime, log, event } = this.#dependencies;
+    const { world, runtime, log, recordEvent } = this.#dependencies;
     const container = containersOf(pod).find(({ name }) => name === containerRun.name);
     const hook = container?.lifecycle?.preStop;
     const startedMs = world.clock.monotonicMs();
@@ -65,7 +65,7 @@ export class PodStopper {
       const hookTarget = { container, containerId: containerRun.id, podIp: sandbox.ip };
       const hookError = await runHook(this.#dependencies, hook, hookTarget, graceMs);
       if (hookError !== undefined) {
-        event(pod, 'Warning', 'FailedPreStopHook', 'PreStopHook failed', container);
+        recordEvent(pod, 'Warning', 'FailedPreStopHook', 'PreStopHook failed', container);
         log.warn(
           { pod: pod.metadata.name, container: containerRun.name, wrong: redactOutput(hookError, { pod }) },
           'preStop hook failed',

@@ -13,7 +13,7 @@ const rsa = (modulusLength: number): KeyType => ({
   hash: 'sha256',
   algorithmHex: '300d06092a864886f70d01010b0500', // sha256WithRSAEncryption
 });
-const ecdsa = (namedCurve: string): KeyType => ({
+const ecdsaKeyType = (namedCurve: string): KeyType => ({
   generate: () => promisify(generateKeyPair)('ec', { namedCurve }),
   hash: 'sha256',
   algorithmHex: '300a06082a8648ce3d040302', // ecdsa-with-SHA256
@@ -21,9 +21,9 @@ const ecdsa = (namedCurve: string): KeyType => ({
 const keyTypes: Readonly<Record<string, KeyType>> = {
   RSA3072: rsa(3072),
   RSA4096: rsa(4096),
-  ECDSAP256: ecdsa('P-256'),
-  ECDSAP384: ecdsa('P-384'),
-  ECDSAP521: ecdsa('P-521'),
+  ECDSAP256: ecdsaKeyType('P-256'),
+  ECDSAP384: ecdsaKeyType('P-384'),
+  ECDSAP521: ecdsaKeyType('P-521'),
   ED25519: {
     generate: () => promisify(generateKeyPair)('ed25519'),
     hash: null,
@@ -48,20 +48,20 @@ export async function generatePodKey(keyType: string): Promise<PodKey> {
   const type = keyTypes[keyType];
   if (type === undefined) throw new Error(`the API has admitted the unknown key type ${keyType}`);
   const { publicKey, privateKey } = await type.generate();
-  const [version, subject] = [der(tags.integer, Buffer.of(0)), der(tags.sequence)];
+  const [version, subject] = [encodeDer(tags.integer, Buffer.of(0)), encodeDer(tags.sequence)];
   const keyInfo = publicKey.export({ type: 'spki', format: 'der' });
-  const requestInfo = der(tags.sequence, version, subject, keyInfo, der(tags.attributes));
-  const signature = der(tags.bitString, Buffer.of(0), sign(type.hash, requestInfo, privateKey));
+  const requestInfo = encodeDer(tags.sequence, version, subject, keyInfo, encodeDer(tags.attributes));
+  const signature = encodeDer(tags.bitString, Buffer.of(0), sign(type.hash, requestInfo, privateKey));
   return {
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
-    stub: der(tags.sequence, requestInfo, Buffer.from(type.algorithmHex, 'hex'), signature).toString('base64'),
+    stub: encodeDer(tags.sequence, requestInfo, Buffer.from(type.algorithmHex, 'hex'), signature).toString('base64'),
   };
 }
 
 /** Encodes a value of less than 64 KiB. */
-function der(tag: number, ...parts: readonly Buffer[]): Buffer {
+function encodeDer(tag: number, ...parts: readonly Buffer[]): Buffer {
   const size = parts.reduce((sum, { length }) => sum + length, 0);
-  const digits = size < 0x100 ? [size] : [size >> 8, size & 0xff];
-  const length = size < 0x80 ? digits : [0x80 + digits.length, ...digits];
+  const sizeOctets = size < 0x100 ? [size] : [size >> 8, size & 0xff];
+  const length = size < 0x80 ? sizeOctets : [0x80 + sizeOctets.length, ...sizeOctets];
   return Buffer.concat([Buffer.of(tag, ...length), ...parts]);
 }

@@ -15,7 +15,7 @@ interface CachedToken {
   readonly expiresAtMs: number;
 }
 
-const defaultSeconds = 3_600;
+const defaultExpirationSeconds = 3_600;
 /** A token is renewed after this share of its lifetime, but at the latest after one day, as in Kubernetes. */
 const renewAtFraction = 0.8;
 const ageMaxMs = 86_400_000;
@@ -42,16 +42,16 @@ export class ServiceAccountTokens {
   /** Rejects with ApiError if no valid token is known and the request fails. */
   async get(pod: Pod, source: TokenSource): Promise<string> {
     const { uid = '' } = pod.metadata;
-    const key = `${source.audience ?? ''}/${source.expirationSeconds ?? defaultSeconds}`;
+    const key = `${source.audience ?? ''}/${source.expirationSeconds ?? defaultExpirationSeconds}`;
     const podTokens = this.#cache.get(uid) ?? new Map<string, CachedToken>();
     this.#cache.set(uid, podTokens);
     const cachedToken = podTokens.get(key);
     const nowMs = this.#world.clock.nowMs();
     if (cachedToken !== undefined && nowMs < cachedToken.refreshAtMs) return cachedToken.token;
     try {
-      const fresh = await this.#deduplicate(`${uid}/${key}`, () => this.#requestToken(pod, source));
-      podTokens.set(key, fresh);
-      return fresh.token;
+      const freshToken = await this.#deduplicate(`${uid}/${key}`, () => this.#requestToken(pod, source));
+      podTokens.set(key, freshToken);
+      return freshToken.token;
     } catch (error) {
       if (cachedToken === undefined || nowMs >= cachedToken.expiresAtMs) throw error;
       podTokens.set(key, { ...cachedToken, refreshAtMs: nowMs + retryMs });
@@ -87,7 +87,7 @@ export class ServiceAccountTokens {
         kind: 'TokenRequest',
         spec: {
           audiences,
-          expirationSeconds: source.expirationSeconds ?? defaultSeconds,
+          expirationSeconds: source.expirationSeconds ?? defaultExpirationSeconds,
           boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name, uid },
         },
       });

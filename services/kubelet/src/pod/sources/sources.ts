@@ -8,7 +8,7 @@ import type { ObjectCache } from './object-cache.js';
 import type { ServiceAccountTokens } from './service-account-tokens.js';
 
 /** Creates the sources of values for a pod's environment and volumes. */
-export function envSources(
+export function createEnvSources(
   dependencies: {
     readonly client: Client;
     readonly services: Pick<Informer<Service>, 'list'>;

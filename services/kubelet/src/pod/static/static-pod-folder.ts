@@ -4,7 +4,7 @@ import {
   applyDefaults,
   applyLateRules,
   decodeObject,
-  firstReference,
+  firstReferencedResource,
   isEnforced,
   type KubeObject,
   lineOfField,
@@ -133,21 +133,21 @@ function parseStaticPod(text: string, context: ParseContext): Pod {
   };
   const [object, secondObject] = parseManifests(text);
   if (object === undefined || secondObject !== undefined) throw fileError('', 'the file must hold exactly one Pod');
-  let decoded: KubeObject;
+  let decodedPod: KubeObject;
   try {
-    decoded = decodeObject(podKind, object, world).object;
+    decodedPod = decodeObject(podKind, object, world).object;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     throw fileError(/\b(?:metadata|spec)\.[^\s:]+/.exec(error.message)?.[0] ?? 'kind', error.message);
   }
-  applyDefaults(podKind, decoded);
-  const pod = bindToNode(decoded as Pod, context);
+  applyDefaults(podKind, decodedPod);
+  const pod = bindToNode(decodedPod as Pod, context);
   // For compatibility with earlier releases, pods without image volumes keep the fields that the API would
   // drop.
   if (pod.spec?.volumes?.some(({ image }) => image)) applyLateRules(podKind, pod, undefined, world);
   const [invalid] = validate(podKind, pod, undefined, '', warn, world);
   if (invalid !== undefined) throw fileError(invalid.field, `${invalid.field}: ${invalid.message}`);
-  const referenced = firstReference(pod);
+  const referenced = firstReferencedResource(pod);
   if (referenced === undefined) return pod;
   const violation = `static pods may not reference ${referenced}`;
   if (isEnforced(world, 'PreventStaticPodAPIReferences')) throw fileError('spec', violation);

@@ -166,12 +166,12 @@ function viewOf(container: Container, podState: PodSyncState, runs: readonly Con
       containerState?.run?.counters.get(kind)?.counter.verdict === true);
   const isRunning = runs[0]?.state === 'CONTAINER_RUNNING';
   const started = isRunning && verdict('startup', container.startupProbe);
-  const differs = resizeStep(container, containerState?.actuated ?? container.resources ?? {}) !== 'none';
+  const needsResize = resizeStep(container, containerState?.actuated ?? container.resources ?? {}) !== 'none';
   return {
     runs,
     waiting: containerState?.waiting,
     actuated: containerState?.actuated,
-    resizing: isRunning && (differs || containerState?.resizeError !== undefined),
+    resizing: isRunning && (needsResize || containerState?.resizeError !== undefined),
     resizeError: containerState?.resizeError,
     started,
     ready: started && verdict('readiness', container.readinessProbe),

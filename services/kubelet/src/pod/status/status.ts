@@ -71,7 +71,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
     computeContainerStatus(container, view.containers.get(container.name), 'PodInitializing'),
   );
   // The pod's readiness does not depend on ephemeral containers, so they always count as not ready.
-  const ephemeral = (pod.spec?.ephemeralContainers ?? []).map((container) => ({
+  const ephemeralStatuses = (pod.spec?.ephemeralContainers ?? []).map((container) => ({
     ...computeContainerStatus(container, view.containers.get(container.name), 'ContainerCreating'),
     ready: false,
   }));
@@ -87,7 +87,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
         ? { reason: 'PodFailed' }
         : { reason: 'ContainersNotReady', message: `containers with unready status: [${unready.join(' ')}]` };
   const containersProblem = unready.length === 0 && !isTerminal ? undefined : notReady;
-  const podProblem = containersProblem ?? gatesNotReady(pod);
+  const podProblem = containersProblem ?? findReadinessGateProblem(pod);
   // Nothing is started in the sandbox of a pod that has terminated (KEP-3085).
   const hasSandbox = view.podIp !== undefined && !isTerminal;
   const conditions = [
@@ -106,7 +106,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
     buildCondition('Ready', podProblem),
     buildCondition('ContainersReady', containersProblem),
     buildCondition('PodScheduled', undefined),
-    ...disruptionOf(view),
+    ...disruptionConditionsOf(view),
     ...(mayRestartAll(pod) ? [restartConditionOf(view, isTerminal ? notReady : {})] : []),
     ...(isTerminal ? [] : resizeConditionsOf(view)),
   ];
@@ -125,11 +125,11 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
     startTime: previous.startTime ?? timestamp(view.nowMs),
     ...(init.length === 0 ? {} : { initContainerStatuses: initStatuses }),
     containerStatuses: statuses,
-    ...(ephemeral.length === 0 ? {} : { ephemeralContainerStatuses: ephemeral }),
+    ...(ephemeralStatuses.length === 0 ? {} : { ephemeralContainerStatuses: ephemeralStatuses }),
   };
 }
 
-function disruptionOf({ failure }: PodView): PodCondition[] {
+function disruptionConditionsOf({ failure }: PodView): PodCondition[] {
   if (failure?.reason !== 'Evicted' && failure?.reason !== 'Terminated') return [];
   return [
     { type: 'DisruptionTarget', status: 'True', reason: 'TerminationByKubelet', message: failure.message },
@@ -202,7 +202,7 @@ function resizeConditionsOf({ resizePending, containers }: PodView): PodConditio
  * Returns why the pod's readiness gates are not met, or undefined. The pod is Ready only if external
  * controllers have set every gate's condition to True (KEP-580).
  */
-function gatesNotReady(pod: Pod): { reason: string; message: string } | undefined {
+function findReadinessGateProblem(pod: Pod): { reason: string; message: string } | undefined {
   const conditions = pod.status?.conditions ?? [];
   const unmetGates = (pod.spec?.readinessGates ?? []).flatMap(({ conditionType }) => {
     const gateCondition = conditions.find(({ type }) => type === conditionType);
@@ -237,27 +237,27 @@ function podPhase(pod: Pod, view: PodView, initialized: boolean): string {
   if (view.failure !== undefined) return 'Failed';
   const latest = (container: Container) => view.containers.get(container.name)?.runs[0];
   const isOutdated = ({ name }: Container) => view.containers.get(name)?.isOutdated;
-  const failedInit = (pod.spec?.initContainers ?? []).some((container) => {
+  const hasFailedInitContainer = (pod.spec?.initContainers ?? []).some((container) => {
     const run = isOutdated(container) ? undefined : latest(container);
     return run?.state === 'CONTAINER_EXITED' && run.exitCode !== 0 && !restarts(pod, container, run);
   });
-  if (failedInit) return 'Failed';
+  if (hasFailedInitContainer) return 'Failed';
   if (!initialized) return 'Pending';
   if (pod.spec?.containers.some(isOutdated)) return 'Running';
   const runs = (pod.spec?.containers ?? []).map(latest);
   if (runs.some((run) => run === undefined || run.state === 'CONTAINER_CREATED')) return 'Pending';
-  const exited = runs.filter((run) => run?.state === 'CONTAINER_EXITED');
+  const exitedRuns = runs.filter((run) => run?.state === 'CONTAINER_EXITED');
   // The pod stays Running until its sidecars, which stop last, have exited too.
   const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(latest);
   const hasRunningSidecar = sidecars.some((run) => run?.state === 'CONTAINER_RUNNING');
-  if (hasRunningSidecar || exited.length < runs.length) return 'Running';
+  if (hasRunningSidecar || exitedRuns.length < runs.length) return 'Running';
   const isRestarted = (container: Container) => {
     const run = latest(container);
     return run !== undefined && restarts(pod, container, run);
   };
   if (pod.metadata.deletionTimestamp === undefined && pod.spec?.containers.some(isRestarted))
     return 'Running';
-  return exited.every((run) => run?.exitCode === 0) ? 'Succeeded' : 'Failed';
+  return exitedRuns.every((run) => run?.exitCode === 0) ? 'Succeeded' : 'Failed';
 }
 
 /**

@@ -30,8 +30,8 @@ export async function terminationMessage(
   path: string | undefined,
 ): Promise<string> {
   const written = path === undefined ? '' : await readMessageFile(world, path);
-  const fallsBack = container.terminationMessagePolicy === 'FallbackToLogsOnError' && run.exitCode !== 0;
-  if (written !== '' || !fallsBack || run.logPath === '') return written;
+  const fallsBackToLogs = container.terminationMessagePolicy === 'FallbackToLogsOnError' && run.exitCode !== 0;
+  if (written !== '' || !fallsBackToLogs || run.logPath === '') return written;
   const tail = new TextEncoder().encode(await logTail(world, run.logPath, logLinesMax));
   return new TextDecoder().decode(tail.subarray(-logBytesMax));
 }

@@ -91,8 +91,8 @@ async function hasSameFiles(
 ): Promise<boolean> {
   const entries = await readdir(directory, { recursive: true, withFileTypes: true }).catch(ignoreMissing);
   if (entries === undefined || entries.filter((entry) => entry.isFile()).length !== files.size) return false;
-  const folder = await stat(directory);
-  for (const [path, { data, mode, uid = folder.uid }] of files) {
+  const folderStats = await stat(directory);
+  for (const [path, { data, mode, uid = folderStats.uid }] of files) {
     const stats = await stat(join(directory, path)).catch(ignoreMissing);
     if (stats?.uid !== uid || stats.gid !== (gid ?? stats.gid)) return false;
     if ((stats.mode & 0o777) !== (modeFor(mode, gid) & 0o777)) return false;

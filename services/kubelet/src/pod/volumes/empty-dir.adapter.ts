@@ -8,13 +8,13 @@ import type { Allocatable } from '../sources/env.js';
 
 /**
  * A tmpfs that every user may write to. Linux always has it; on other systems
- * emptyDirs of medium Memory are on disk.
+ * emptyDirChecks of medium Memory are on disk.
  */
 const sharedMemory = '/dev/shm';
 const memoryDirectoryOf = (uid: string) => `${sharedMemory}/kubelab-${uid}`;
 
 /** Returns the directory of a pod's emptyDir, or undefined for an unsupported medium (huge pages). */
-export async function emptyDirOf(
+export async function emptyDirPathOf(
   { disk }: Pick<World, 'disk'>,
   { name, emptyDir }: Volume,
   { uid, directory }: Pick<PodSandbox, 'uid' | 'directory'>,
@@ -40,7 +40,7 @@ export function memoryVolumeBytes({ spec }: Pod, { emptyDir }: Volume, allocatab
 }
 
 /**
- * Mounts a tmpfs of this size on a folder returned by `emptyDirOf`. Returns false without mounting if the
+ * Mounts a tmpfs of this size on a folder returned by `emptyDirPathOf`. Returns false without mounting if the
  * folder is on disk, is already a mount point or is not empty, or if the kubelet lacks the privilege to
  * mount. Rejects with RuntimeError.
  */
@@ -66,7 +66,7 @@ export function hasMemoryVolumes({ disk }: Pick<World, 'disk'>, uid: string): Pr
 }
 
 /**
- * Unmounts and removes the pod's emptyDirs in memory. The other volumes are removed with the pod's folder.
+ * Unmounts and removes the pod's emptyDirChecks in memory. The other volumes are removed with the pod's folder.
  * Idempotent.
  */
 export function removeMemoryVolumes(world: World, uid: string): Promise<void> {

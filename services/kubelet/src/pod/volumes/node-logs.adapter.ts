@@ -50,7 +50,7 @@ export async function withMachineLogs(mounts: readonly Mount[], sandbox: PodSand
   const root = varLogOf(sandbox);
   const allMounts = [...mounts];
   for (const mount of mounts.filter(({ hostPath }) => hostPath === root))
-    for (const entry of await entriesOf(varLog)) {
+    for (const entry of await listEntries(varLog)) {
       const containerPath = posix.join(mount.containerPath, entry.name);
       const isTaken = mounts.some((other) => posix.resolve(other.containerPath) === containerPath);
       if (isTaken || podLogFolders.includes(entry.name) || !(entry.isDirectory() || entry.isFile())) continue;
@@ -101,7 +101,7 @@ export async function logFiles(
   const files = new Map<string, string>();
   for (const container of containers) {
     const sandbox = sandboxes.find(({ id }) => id === container.podSandboxId);
-    const fileNumbers = (await entriesOf(container.logPath)).map(({ name }) => Number(name));
+    const fileNumbers = (await listEntries(container.logPath)).map(({ name }) => Number(name));
     if (sandbox === undefined || fileNumbers.length === 0) continue;
     for (const path of linksOf(sandbox, container))
       files.set(path, `${container.logPath}/${Math.max(...fileNumbers)}`);
@@ -138,7 +138,7 @@ async function replaceLink(file: string, path: string): Promise<boolean> {
 
 async function removeStaleLinks(folder: string, desiredLinks: ReadonlyMap<string, string>): Promise<void> {
   const paths = [...desiredLinks.keys()];
-  for (const entry of await entriesOf(folder)) {
+  for (const entry of await listEntries(folder)) {
     const path = `${folder}/${entry.name}`;
     if (entry.isDirectory() && paths.some((linkPath) => linkPath.startsWith(`${path}/`)))
       await removeStaleLinks(path, desiredLinks);
@@ -146,7 +146,7 @@ async function removeStaleLinks(folder: string, desiredLinks: ReadonlyMap<string
   }
 }
 
-const entriesOf = async (folder: string) =>
+const listEntries = async (folder: string) =>
   (await readdir(folder, { withFileTypes: true }).catch(ignoreMissing)) ?? [];
 
 function ignoreMissing(error: unknown): undefined {

@@ -27,19 +27,19 @@ export async function makeSubPaths(
       prepared.push(mount);
       continue;
     }
-    const fail = (reason: string) =>
+    const subPathError = (reason: string) =>
       new ConfigError(
         `failed to prepare subPath for volumeMount "${name}" of container "${containerName}": ${reason}`,
       );
     const volume = await realpath(directory);
     const { path: real, exists } = await resolveLinks(hostPath).catch((error) => {
-      throw fail(messageOf(error));
+      throw subPathError(messageOf(error));
     });
     const path = relative(volume, real);
-    if (path === '..' || path.startsWith('../')) throw fail('it points outside the volume');
+    if (path === '..' || path.startsWith('../')) throw subPathError('it points outside the volume');
     if (!exists)
       await makeFolders(volume, path).catch((error) => {
-        throw fail(messageOf(error));
+        throw subPathError(messageOf(error));
       });
     // Pass the unresolved `directory`, which is resolved again when the container starts. It may be the link
     // to a disk, which breaks if the disk is detached meanwhile.

@@ -15,7 +15,7 @@ import { ConfigError, type EnvSources } from '../sources/env.js';
 import { isWrittenByKubelet } from '../spec.js';
 import { writePayload } from './atomic-writer.adapter.js';
 import type { CsiRequest, CsiVolumes } from './csi-contract.js';
-import { emptyDirOf, memoryVolumeBytes, mountMemoryVolume } from './empty-dir.adapter.js';
+import { emptyDirPathOf, memoryVolumeBytes, mountMemoryVolume } from './empty-dir.adapter.js';
 import { checkHostPath, makeProvisionedFolder, separateHostPath } from './host-path.adapter.js';
 import { redirectLogPath } from './node-logs.adapter.js';
 import { volumeFiles } from './volume-files.js';
@@ -38,7 +38,7 @@ function requireKind(name: string) {
 }
 
 /** Whether the pod has files that the kubelet updates while the pod runs. */
-export function hasLiveVolumes(pod: Pod): boolean {
+export function hasRefreshedVolumes(pod: Pod): boolean {
   return (pod.spec?.volumes ?? []).some(isWrittenByKubelet);
 }
 
@@ -117,7 +117,7 @@ async function setUpEmptyDir(volume: Volume, context: VolumeContext): Promise<st
   const { world, pod, sandbox, sources, fail, isInUse } = context;
   const { medium } = volume.emptyDir ?? {};
   const owner = effectiveOwner(volumeOwnerOf(pod));
-  const path = await emptyDirOf(world, volume, sandbox);
+  const path = await emptyDirPathOf(world, volume, sandbox);
   if (path === undefined) throw fail(`medium "${medium}" is not supported`);
   // All users of the pod may write to the emptyDir, so its parent directory is made private, to keep out
   // other users of the machine.

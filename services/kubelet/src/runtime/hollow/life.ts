@@ -39,38 +39,38 @@ export const hollowDomain = 'hollow.kubelab.dev';
 /** hollow-pod.ts lists the images of the containers with `image-pull-fails` here, separated by spaces. */
 export const missingImagesAnnotation = `${hollowDomain}/missing-images`;
 
-export function hollowSetting(annotations: Annotations, key: string, container?: string): string | undefined {
+export function readHollowSetting(annotations: Annotations, key: string, container?: string): string | undefined {
   const containerValue =
     container === undefined ? undefined : annotations[`${container}.${hollowDomain}/${key}`];
   return containerValue ?? annotations[`${hollowDomain}/${key}`];
 }
 
 export function readyMsOf(annotations: Annotations, container: string): number {
-  if (hollowSetting(annotations, 'ready', container) === 'false') return Number.POSITIVE_INFINITY;
-  return periodMs(hollowSetting(annotations, 'ready-delay', container) ?? '') ?? 0;
+  if (readHollowSetting(annotations, 'ready', container) === 'false') return Number.POSITIVE_INFINITY;
+  return periodMs(readHollowSetting(annotations, 'ready-delay', container) ?? '') ?? 0;
 }
 
 /** Returns the settings of one run of a container. Invalid annotations are ignored. */
 export function lifecycleOf(annotations: Annotations, container: string, attempt: number): HollowLifecycle {
-  const setting = (key: string) => hollowSetting(annotations, key, container);
-  const duration = (key: string) => periodMs(setting(key) ?? '');
+  const setting = (key: string) => readHollowSetting(annotations, key, container);
+  const readDurationMs = (key: string) => periodMs(setting(key) ?? '');
   const readInteger = (key: string) => {
     const text = setting(key);
     return text !== undefined && /^\d{1,6}$/.test(text) ? Number(text) : undefined;
   };
   const failureCount = readInteger('failures');
-  const failing = failureCount !== undefined && attempt < failureCount;
+  const isFailingRun = failureCount !== undefined && attempt < failureCount;
   const exitCode =
-    failureCount === undefined ? (readInteger('exit-code') ?? 0) : failing ? (readInteger('exit-code') ?? 1) : 0;
-  const isOomKilled = setting('oom-killed') === 'true' && (failureCount === undefined || failing);
+    failureCount === undefined ? (readInteger('exit-code') ?? 0) : isFailingRun ? (readInteger('exit-code') ?? 1) : 0;
+  const isOomKilled = setting('oom-killed') === 'true' && (failureCount === undefined || isFailingRun);
   return {
     // A run that is meant to fail needs a finite duration.
-    runMs: duration('run-duration') ?? (failing || isOomKilled ? 1_000 : Number.POSITIVE_INFINITY),
+    runMs: readDurationMs('run-duration') ?? (isFailingRun || isOomKilled ? 1_000 : Number.POSITIVE_INFINITY),
     exitCode: isOomKilled ? 137 : exitCode,
     isOomKilled,
     log: setting('log') ?? 'This container is simulated and runs no program.',
     readyMs: readyMsOf(annotations, container),
-    stopMs: duration('stop-delay') ?? 0,
+    stopMs: readDurationMs('stop-delay') ?? 0,
     cpuNanoCores: Math.round(quantityValue(setting('cpu-usage')) * 1e9),
     memoryBytes: Math.round(quantityValue(setting('memory-usage'))),
   };

@@ -237,7 +237,7 @@ export class HollowRuntime implements SimulatedRuntime {
   }
 
   async ContainerStatus(containerId: string): Promise<ContainerStatus | undefined> {
-    return this.#find(containerId)?.status;
+    return this.#findContainer(containerId)?.status;
   }
 
   /** Reports all containers that exit by themselves. */
@@ -283,7 +283,7 @@ export class HollowRuntime implements SimulatedRuntime {
 
   /** The log consists of the setting `log`, dated at the container's start. */
   logOf(containerId: string): SimulatedLog {
-    const { life, status } = this.#find(containerId) ?? {};
+    const { life, status } = this.#findContainer(containerId) ?? {};
     const texts = life === undefined || life.log === '' ? [] : life.log.replace(/\n$/, '').split('\n');
     const timeMs = status?.startedAtMs ?? 0;
     return { dropped: 0, lines: texts.map((text) => ({ timeMs, stream: 'stdout', text })) };
@@ -328,18 +328,18 @@ export class HollowRuntime implements SimulatedRuntime {
     } else if (terminated !== undefined) {
       const finishedAtMs = Date.parse(terminated.finishedAt ?? startedAt);
       const { exitCode = 0, reason = '' } = terminated;
-      const exited = { state: 'CONTAINER_EXITED', exitCode, reason, finishedAtMs } as const;
-      this.#addContainer({ ...commonFields, id, attempt, ...exited });
+      const exitFields = { state: 'CONTAINER_EXITED', exitCode, reason, finishedAtMs } as const;
+      this.#addContainer({ ...commonFields, id, attempt, ...exitFields });
     }
   }
 
-  #find(containerId: string): HollowContainer | undefined {
+  #findContainer(containerId: string): HollowContainer | undefined {
     const uid = containerId.slice(0, containerId.indexOf('_'));
     return this.#sandboxes.get(uid)?.containers.get(containerId);
   }
 
   #requireContainer(containerId: string): HollowContainer {
-    const container = this.#find(containerId);
+    const container = this.#findContainer(containerId);
     if (container === undefined) throw new RuntimeError(`container "${containerId}" not found`);
     return container;
   }

@@ -30,8 +30,8 @@ export class TimingWheel {
   schedule(delayMs: number, callback: () => void): WheelEntry {
     if (this.#stopped) return { cancel: () => {} };
     if (this.#spokes.size === 0) this.#lastTick = this.#currentTick();
-    const dueMs = this.#world.clock.monotonicMs() + Math.max(0, delayMs);
-    const tick = Math.max(this.#lastTick + 1, Math.ceil(dueMs / tickMs));
+    const dueAtMs = this.#world.clock.monotonicMs() + Math.max(0, delayMs);
+    const tick = Math.max(this.#lastTick + 1, Math.ceil(dueAtMs / tickMs));
     const spoke = this.#spokes.get(tick) ?? new Set();
     this.#spokes.set(tick, spoke);
     // Wrap the callback, so that the same function can be scheduled twice for one tick.

@@ -38,7 +38,7 @@ export async function stopContainer(
 ): Promise<void> {
   const isRunning = async () => (await inventory.status(id))?.state === 'CONTAINER_RUNNING';
   if (!(await isRunning())) return;
-  const directory = inventory.directory(id);
+  const directory = inventory.containerDirectory(id);
   const graceDeadlineMs = world.clock.monotonicMs() + timeoutMs;
   const bundle = timeoutMs > 0 ? await readBundle(world, directory) : undefined;
   const init = await readInitProcess(world, directory);
@@ -50,11 +50,11 @@ export async function stopContainer(
     await world.timers.sleep(stopPollMs);
   }
   if (init !== undefined) await world.processes.signal(init, 'SIGKILL');
-  const giveUpMs = world.clock.monotonicMs() + killedWaitMs;
+  const killDeadlineMs = world.clock.monotonicMs() + killedWaitMs;
   // Wait until the shim has recorded the exit.
   while (await isRunning()) {
     await world.timers.sleep(stopPollMs);
-    if (world.clock.monotonicMs() > giveUpMs) await killRecordedProcesses(world, directory);
+    if (world.clock.monotonicMs() > killDeadlineMs) await killRecordedProcesses(world, directory);
   }
 }
 
@@ -69,7 +69,7 @@ export async function observeExit(
   file: ContainerFile,
 ): Promise<ContainerFile> {
   const { config, podSandboxId, process: shim } = file;
-  const directory = inventory.directory(id);
+  const directory = inventory.containerDirectory(id);
   const isShimAlive = shim !== undefined && (await world.processes.isAlive(shim));
   const exitText = await readText(world, `${directory}/exit`);
   if (exitText === undefined && isShimAlive) return file;
@@ -91,7 +91,7 @@ export async function observeExit(
     idErrorPattern.test(await logTail(world, `${directory}/log`, logLinesMax));
   const currentFile = inventory.findContainer(id) ?? file;
   if (currentFile.exitCode !== undefined) return currentFile; // A concurrent check has already recorded the exit.
-  const exited: ContainerFile = {
+  const exitedFile: ContainerFile = {
     ...currentFile,
     exitCode,
     oomKilled: exitCode !== 0 && (currentFile.oomKilled === true || kills > 0),
@@ -99,6 +99,6 @@ export async function observeExit(
     interrupted,
     ...(lacksIds ? { endMessage: singleIdMessage(config) } : {}),
   };
-  await inventory.save(id, exited);
-  return exited;
+  await inventory.save(id, exitedFile);
+  return exitedFile;
 }

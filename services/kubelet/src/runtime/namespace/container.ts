@@ -9,12 +9,12 @@ import { readJson, readRecord, readText, writeRecord, writeScratch } from '../pr
 import type { Image } from '../process/images.js';
 import { recordedProcess } from '../recorded.js';
 import type { Cgroups } from './cgroups/cgroup.adapter.js';
-import { hostDevices } from './host/host.adapter.js';
+import { listHostDevices } from './host/host.adapter.js';
 import type { HostLayout } from './host/host-layout.js';
 import type { OciRuntime } from './host/oci-runtimes.js';
 import { protectCache } from './image/cache-protection.js';
 import type { NamespaceImages } from './image/images.js';
-import { assertMountPoints, folderWithin, resolvedWithin } from './image/within.adapter.js';
+import { assertMountPoints, resolveFolderInRoot, resolvedWithin } from './image/within.adapter.js';
 import { type Bundle, type MonitorDependencies, runCommand, runtimeStateName } from './monitor.js';
 import type { SandboxFile } from './records.js';
 import { rootfsName, rootfsOf } from './rootfs.js';
@@ -146,7 +146,7 @@ async function volumesOf(
       mount.readonly === true ? await lockedOptions(table, mount.subPath?.volume ?? mount.hostPath) : [],
     ...mount,
   }));
-  const imageVolumes = volumes.map(async (path) => ({ path, contentFolder: await folderWithin(rootfs, path) }));
+  const imageVolumes = volumes.map(async (path) => ({ path, contentFolder: await resolveFolderInRoot(rootfs, path) }));
   const paths = [
     ...config.mounts.map(({ containerPath }) => containerPath),
     ...Object.keys(podFiles),
@@ -206,7 +206,7 @@ async function buildBundle(
     identity,
     capabilities,
     seccomp: await seccompProfileOf(node, securityContext, capabilities),
-    devices: securityContext?.privileged === true ? await hostDevices() : [],
+    devices: securityContext?.privileged === true ? await listHostDevices() : [],
     cgroups: (await cgroups?.mounts(...cgroupKey)) ?? {},
     writableSysfs: securityContext?.privileged === true && (await allowsWritableSysfs()),
     cgroupsPath: runcCanJoin && runtime.name === 'runc' ? cgroups.path(...cgroupKey) : undefined,

@@ -38,11 +38,11 @@ export async function tearDownNamespaceNode(
 /** Kills the processes of the pod in this folder without recording exit codes. */
 export async function killPodProcesses(world: World, directory: string): Promise<void> {
   const { disk } = world;
-  const folder = `${directory}/containers`;
+  const containersFolder = `${directory}/containers`;
   const sandbox = await readSandbox<SandboxFile>(world, directory);
-  for (const name of (await disk.exists(folder)) ? await disk.list(folder) : []) {
-    await killRecordedProcesses(world, `${folder}/${name}`);
-    if (sandbox?.linux?.namespaceOptions.pid === 'NODE') await killContainerProcesses(`${folder}/${name}`);
+  for (const name of (await disk.exists(containersFolder)) ? await disk.list(containersFolder) : []) {
+    await killRecordedProcesses(world, `${containersFolder}/${name}`);
+    if (sandbox?.linux?.namespaceOptions.pid === 'NODE') await killContainerProcesses(`${containersFolder}/${name}`);
   }
   await killPauseProcess(world, directory, sandbox?.pause);
 }

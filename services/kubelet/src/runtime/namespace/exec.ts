@@ -4,20 +4,20 @@ import { type CommandStreams, type ExecResult, RuntimeError } from '../cri.js';
 import { execOutputBytesMax, startExec } from '../process/exec.js';
 import { readInitProcess, readBundle } from './container.js';
 import { resizeTerminal } from './host/host.adapter.js';
-import { execCommand, hasStarted, type MonitorDependencies, startError } from './monitor.js';
+import { buildExecCommand, hasStarted, type MonitorDependencies, startError } from './monitor.js';
 
 /** A subfolder of a container's folder, with one folder for each running command. */
 export const commandsFolder = 'commands';
 const startPollMs = 2;
 const startWaitMs = 30_000;
 /** How long to wait for further output if the command's child processes keep the pipes open. */
-const drainMs = 500;
+const drainTimeoutMs = 500;
 
 /**
  * Starts a command in the running container of this folder, with the user, environment and confinement of
  * the container's own process. Rejects with RuntimeError if it does not start.
  */
-export async function execIn(
+export async function execInContainer(
   dependencies: MonitorDependencies,
   containerDirectory: string,
   { command, tty }: { readonly command: readonly string[]; readonly tty: boolean },
@@ -34,7 +34,7 @@ export async function execIn(
   const directory = `${containerDirectory}/${commandsFolder}/${world.random.id(8)}`;
   await world.disk.makeDirectory(directory);
   try {
-    const argv = await execCommand(dependencies, bundle, { directory, process, pid: init.pid });
+    const argv = await buildExecCommand(dependencies, bundle, { directory, process, pid: init.pid });
     // The pod's environment is passed in files, so that it cannot affect the programs that run outside the
     // container.
     const options = { argv, env: {}, workingDirectory: '/', tty: false, killSignal: 'SIGTERM' } as const;
@@ -71,18 +71,18 @@ async function waitUntilRunning(world: World, directory: string, streams: Comman
 }
 
 /** Runs the command of a probe or hook until it exits. The time limit begins when it has started. */
-export async function execSyncIn(
+export async function execSyncInContainer(
   dependencies: MonitorDependencies,
   containerDirectory: string,
   { command, timeoutMs }: { readonly command: readonly string[]; readonly timeoutMs: number },
 ): Promise<ExecResult> {
   const { timers } = dependencies.world;
-  const streams = await execIn(dependencies, containerDirectory, { command, tty: false });
+  const streams = await execInContainer(dependencies, containerDirectory, { command, tty: false });
   streams.endInput();
   const [stdout, stderr] = [captureOutput(streams.stdout), captureOutput(streams.stderr)];
   // Processes that the command leaves behind may continue writing, so the outputs are read to their end.
-  const finished = Promise.all([stdout.ended, stderr.ended, streams.exited]).finally(() => streams.close());
-  finished.catch(() => undefined); // Avoids an unhandled rejection before it is awaited.
+  const completion = Promise.all([stdout.ended, stderr.ended, streams.exited]).finally(() => streams.close());
+  completion.catch(() => undefined); // Avoids an unhandled rejection before it is awaited.
   let timedOut = false;
   const limit = timers.setTimeout(() => {
     timedOut = true;
@@ -90,8 +90,8 @@ export async function execSyncIn(
   }, timeoutMs);
   const exitCode = await streams.exited.finally(() => limit.cancel());
   await new Promise<unknown>((resolve, reject) => {
-    const drain = timers.setTimeout(() => resolve(undefined), drainMs);
-    finished.then(resolve, reject).finally(() => drain.cancel());
+    const drainTimer = timers.setTimeout(() => resolve(undefined), drainTimeoutMs);
+    completion.then(resolve, reject).finally(() => drainTimer.cancel());
   });
   return { exitCode, output: stdout.text() + stderr.text(), timedOut };
 }

@@ -86,7 +86,7 @@ export function runCommand(
  * Returns the command that runs a process in the container whose first process is `pid`. `directory` is an
  * empty folder. Rejects with RuntimeError.
  */
-export function execCommand(
+export function buildExecCommand(
   dependencies: MonitorDependencies,
   bundle: Bundle,
   {
@@ -218,16 +218,16 @@ export async function hasStarted(world: World, directory: string): Promise<boole
 
 /** Returns why the process of the monitor in this folder did not start, or '' if no reason was recorded. */
 export async function startError(world: World, directory: string): Promise<string> {
-  return errorOfLog((await readText(world, `${directory}/${monitorFiles.error}`)) ?? '');
+  return parseRuntimeLogError((await readText(world, `${directory}/${monitorFiles.error}`)) ?? '');
 }
 
 /**
  * Returns the last error of a runtime's log. crun's messages about a missing or non-executable program are
  * rewritten to match runc's. Pure.
  */
-export function errorOfLog(log: string): string {
+export function parseRuntimeLogError(log: string): string {
   // runc logs JSON. In crun's log, each entry begins with its time.
-  const entries = log.startsWith('{') ? log.split('\n').flatMap(errorOfLine) : log.split(/^\d{4}-\S+Z: /m);
+  const entries = log.startsWith('{') ? log.split('\n').flatMap(parseLogLineError) : log.split(/^\d{4}-\S+Z: /m);
   const message = (entries.at(-1) ?? '')
     .trim()
     .replace(
@@ -244,7 +244,7 @@ export function errorOfLog(log: string): string {
   return message.startsWith('exec: ') ? `${message}: unknown` : message;
 }
 
-function errorOfLine(line: string): string[] {
+function parseLogLineError(line: string): string[] {
   try {
     const { level, msg } = JSON.parse(line);
     return level === 'error' ? [String(msg)] : [];

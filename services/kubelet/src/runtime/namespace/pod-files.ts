@@ -16,7 +16,7 @@ export async function podFiles(
   const aliasLines = (linux?.hostAliases ?? []).map(
     ({ ip: aliasIp, hostnames }) => `${aliasIp}\t${hostnames.join('\t')}`,
   );
-  const hosts = [
+  const hostsLines = [
     `# Kubernetes-managed hosts file${hostNetwork ? ' (host network)' : ''}.`,
     ...(hostNetwork
       ? [await readHostFile('/etc/hosts')]
@@ -33,7 +33,7 @@ export async function podFiles(
   ];
   const { dnsConfig } = linux ?? {};
   return {
-    'etc-hosts': `${hosts.join('\n')}\n`,
+    'etc-hosts': `${hostsLines.join('\n')}\n`,
     'etc-hostname': hostNetwork ? await readHostFile('/etc/hostname') : `${hostname}\n`,
     'resolv.conf':
       dnsConfig === undefined ? await readHostFile('/etc/resolv.conf') : formatResolvConf(dnsConfig),

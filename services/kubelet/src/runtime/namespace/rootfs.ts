@@ -54,17 +54,17 @@ export const rootfsMark = (directory: string) => [...directory.split('/').slice(
 /** Describes how to assemble a container's root filesystem. Pure. */
 export function rootfsOf(options: RootfsOptions): Rootfs {
   const { directory, image, host } = options;
-  if (image === undefined) return hostRootfs(options);
+  if (image === undefined) return planHostRootfs(options);
   if (host.overlayOptions === undefined)
     return { copies: [[image, `${directory}/${rootfsName}`]], steps: rootfsMount(options), layered: [] };
   return {
     copies: [],
-    steps: [folder('layers'), ...overlay(options, { lower: image, at: rootfsName, index: 0 })],
+    steps: [folderStep('layers'), ...overlay(options, { lower: image, at: rootfsName, index: 0 })],
     layered: [],
   };
 }
 
-function hostRootfs(options: RootfsOptions): Rootfs {
+function planHostRootfs(options: RootfsOptions): Rootfs {
   const { parts, secret } = options.host;
   const inRoot = (path: string) => `${rootfsName}${path}`;
   const pathsOf = (kind: string) => parts.filter(({ exposure }) => exposure === kind).map(({ path }) => path);
@@ -87,9 +87,9 @@ function hostRootfs(options: RootfsOptions): Rootfs {
   return {
     copies: pathsOf('copy').map((path) => [path, `${options.directory}/${inRoot(path)}`]),
     steps: [
-      folder('layers'),
+      folderStep('layers'),
       ...rootfsMount(options),
-      ...[...folders].map((path) => folder(inRoot(path), modeOf(path))),
+      ...[...folders].map((path) => folderStep(inRoot(path), modeOf(path))),
       { type: 'link', at: inRoot('/var/run'), target: '../run' },
       ...parts.flatMap(stepsForPart),
       ...secret.files.map((path): StageStep => ({ type: 'bind', at: inRoot(path), source: '/dev/null' })),
@@ -99,7 +99,7 @@ function hostRootfs(options: RootfsOptions): Rootfs {
   };
 }
 
-const folder = (at: string, mode?: number): StageStep => ({ type: 'folder', at, mode });
+const folderStep = (at: string, mode?: number): StageStep => ({ type: 'folder', at, mode });
 
 /** `/a/b` -> `/a`, `/a/b`. */
 const withParents = (path: string): string[] =>
@@ -107,7 +107,7 @@ const withParents = (path: string): string[] =>
 
 /** Bind-mounts the folder onto itself, so that it can have its own mount options. */
 const rootfsMount = ({ allowsDevices }: RootfsOptions): StageStep[] => [
-  folder(rootfsName),
+  folderStep(rootfsName),
   { type: 'bind', at: rootfsName, source: rootfsName },
   ...(allowsDevices ? [] : [{ type: 'noDevices' as const, at: rootfsName }]),
 ];
@@ -119,7 +119,7 @@ function overlay(
   const [upper, work, mapped] = [`layers/${index}`, `layers/${index}-work`, `layers/${index}-lower`];
   const { overlayOptions: options = '' } = host;
   return [
-    ...[at, upper, work].map((path) => folder(path)),
+    ...[at, upper, work].map((path) => folderStep(path)),
     ...(usesUserNamespace ? [{ type: 'bind' as const, at: mapped, source: lower, mapsIds: true }] : []),
     {
       type: 'overlay',

@@ -23,7 +23,7 @@ import { Inventory, type SharedNode } from '../inventory.js';
 import { LogWriterProcess, makePipe } from '../log-writer.js';
 import { killOverMemoryLimit } from '../memory-limits.js';
 import { attachToContainer } from '../process/attach.js';
-import { execPids, killExecs } from '../process/exec.js';
+import { listExecPids, killExecs } from '../process/exec.js';
 import { writeRecord } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import { processStats, sharedNetworkPods } from '../process/stats.js';
@@ -41,16 +41,16 @@ import {
 } from './container.js';
 import { type ExitDependencies, observeExit, stopContainer } from './container-end.js';
 import { killPodProcesses } from './end-node.js';
-import { commandsFolder, execIn, execSyncIn } from './exec.js';
+import { commandsFolder, execInContainer, execSyncInContainer } from './exec.js';
 import { readBoundingCapabilities, resizeTerminal } from './host/host.adapter.js';
-import { hostLayout } from './host/host-layout.js';
+import { inspectHostLayout } from './host/host-layout.js';
 import { Launcher } from './host/launcher.js';
 import { chooseOciRuntime } from './host/oci-runtimes.js';
 import { refusesPivotRoot } from './host/preflight.js';
 import { copyTools } from './host/tools.js';
 import { NamespaceImages, type RegistrySettings } from './image/images.js';
 import { type PodNetwork, setUpPodNetwork } from './network/pod-network.js';
-import { forwardTo } from './network/port-forward.js';
+import { connectToPodPort } from './network/port-forward.js';
 import { Notices } from './notices.js';
 import { nodeFileName, nodeNames, type SandboxFile } from './records.js';
 import { findContainerProblem } from './refusals.js';
@@ -155,7 +155,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     const ociRuntime = await chooseOciRuntime(world, options.ociRuntime);
     const launcher = await Launcher.install(world, { ...options, directory: `${dataDirectory}/tools` });
     const [host, cgroups, toolsDirectory, capabilities, withoutPivotRoot] = await Promise.all([
-      hostLayout(world, {
+      inspectHostLayout(world, {
         scratch: `${dataDirectory}/overlay-probe`,
         launcher,
         // `/opt/node/bin/node` needs `/opt/node`.
@@ -209,13 +209,13 @@ export class NamespaceRuntime implements ContainerRuntime {
     const baseSandbox = existingSandbox ?? {
       ...config,
       id: config.uid,
-      ip: config.hostNetwork ? nodeIp : this.#inventory.freeAddress(),
+      ip: config.hostNetwork ? nodeIp : this.#inventory.findFreeAddress(),
       directory,
       createdAtMs: world.clock.nowMs(),
       pause: undefined,
     };
     const sandbox: SandboxFile = { ...baseSandbox, additionalIps: this.#additionalIps(baseSandbox) };
-    this.#inventory.hold(sandbox); // Reserve the address before the first await.
+    this.#inventory.reserveSandbox(sandbox); // Reserve the address before the first await.
     if (existingSandbox?.pause !== undefined) {
       // The process that holds the pod's namespaces was killed. The pod's containers are stopped too, and the
       // sandbox is recreated (SandboxChanged).
@@ -273,7 +273,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   async #launchContainer(containerId: string): Promise<void> {
     const file = this.#inventory.requireContainer(containerId);
     const { world } = this.#options;
-    const directory = this.#inventory.directory(containerId);
+    const directory = this.#inventory.containerDirectory(containerId);
     const sandbox = this.#inventory.sandbox(file.podSandboxId);
     if (sandbox.pause === undefined) throw new RuntimeError(`sandbox "${sandbox.id}" is not running`);
     const { config } = file;
@@ -305,7 +305,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     const input = stdin || tty ? `${directory}/stdin` : '';
     // Create the pipe before anybody can attach; otherwise the writer would create a regular file.
     if (input !== '') await makePipe(world, input);
-    await this.#logs.ensure();
+    await this.#logs.ensureRunning();
     await this.#setLimits(file);
     const notices = new Notices(world, 'ok');
     const child = await world.processes.spawn({
@@ -344,7 +344,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   async #targetPid({ linux }: ContainerConfig): Promise<number | undefined> {
     const { pidTarget } = linux?.securityContext ?? {};
     if (pidTarget === undefined) return undefined;
-    const initProcess = await readInitProcess(this.#options.world, this.#inventory.directory(pidTarget));
+    const initProcess = await readInitProcess(this.#options.world, this.#inventory.containerDirectory(pidTarget));
     if (initProcess === undefined)
       throw new RuntimeError(`target container "${pidTarget}" is not running`, {
         reason: 'CreateContainerError',
@@ -408,13 +408,13 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   /** Returns the processes from which all processes of a container descend. */
   async #rootPids(id: string, { process: shim }: ContainerFile): Promise<number[]> {
-    const commandPids = await execPids(this.#options.world, this.#inventory.directory(id));
+    const commandPids = await listExecPids(this.#options.world, this.#inventory.containerDirectory(id));
     return shim === undefined ? commandPids : [shim.pid, ...commandPids];
   }
 
   /** Restarts a log writer that has exited. To be called every second. */
   async ensureLogWriter(): Promise<void> {
-    if (this.#inventory.runningContainers().length > 0) await this.#logs.ensure();
+    if (this.#inventory.runningContainers().length > 0) await this.#logs.ensureRunning();
   }
 
   GetContainerEvents(onExit: (sandbox: PodSandbox) => void): void {
@@ -437,7 +437,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
-    return execSyncIn(this.#nodeContext, this.#inventory.directory(containerId), { command, timeoutMs });
+    return execSyncInContainer(this.#nodeContext, this.#inventory.containerDirectory(containerId), { command, timeoutMs });
   }
 
   Exec(
@@ -445,11 +445,11 @@ export class NamespaceRuntime implements ContainerRuntime {
     command: readonly string[],
     { tty }: { readonly tty: boolean },
   ): Promise<CommandStreams> {
-    return execIn(this.#nodeContext, this.#inventory.directory(containerId), { command, tty });
+    return execInContainer(this.#nodeContext, this.#inventory.containerDirectory(containerId), { command, tty });
   }
 
   Attach(containerId: string): Promise<CommandStreams> {
-    const directory = this.#inventory.directory(containerId);
+    const directory = this.#inventory.containerDirectory(containerId);
     return attachToContainer(this.#options.world, {
       file: this.#inventory.requireContainer(containerId),
       directory,
@@ -462,7 +462,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     const { pause, ip, hostNetwork } = this.#inventory.sandbox(podSandboxId);
     if (pause === undefined) throw new RuntimeError(`sandbox "${podSandboxId}" is not running`);
     const { world, nodePath } = this.#options;
-    return forwardTo(world, { nodePath, ip: hostNetwork ? '127.0.0.1' : ip, pid: pause.pid, port });
+    return connectToPodPort(world, { nodePath, ip: hostNetwork ? '127.0.0.1' : ip, pid: pause.pid, port });
   }
 
   ImageStatus(image: string): Promise<Image | undefined> {

@@ -52,7 +52,7 @@ export async function seccompProfileOf(
   if (securityContext === undefined || securityContext.privileged) return undefined;
   const { seccompDefault, seccompLocalhost: name } = securityContext;
   if (name === undefined)
-    return seccompDefault === true ? defaultProfile(launcher.architecture, capabilities) : undefined;
+    return seccompDefault === true ? buildDefaultProfile(launcher.architecture, capabilities) : undefined;
   const path = `${profilesDirectory}/${name}`;
   const notFoundMessage = 'no such file or directory';
   if (name.split('/').includes('..')) throw loadError(path, notFoundMessage);
@@ -74,22 +74,22 @@ const loadError = (name: string, reason: string, cause?: unknown) =>
  * Returns the profile RuntimeDefault, which allows what containerd's allows: all system calls, except those
  * that let a container escape from its namespaces.
  */
-export function defaultProfile(architecture: Architecture, capabilities: readonly string[]): SeccompProfile {
+export function buildDefaultProfile(architecture: Architecture, capabilities: readonly string[]): SeccompProfile {
   const tables = architectures[architecture];
   const knownSyscalls = new Set(tables.flatMap(({ syscalls }) => [...syscalls.keys()]));
-  const has = (capability: string) => capabilities.includes(`CAP_${capability.toUpperCase()}`);
+  const hasCapability = (capability: string) => capabilities.includes(`CAP_${capability.toUpperCase()}`);
   const split = (names: string) => names.split(' ');
-  const denied = new Set(deniedSyscalls.flatMap(([, names]) => split(names)));
+  const deniedNames = new Set(deniedSyscalls.flatMap(([, names]) => split(names)));
   for (const [capability, names] of deniedSyscalls)
-    if (capability !== '' && has(capability)) for (const name of split(names)) denied.delete(name);
-  const isAdmin = has('sys_admin');
+    if (capability !== '' && hasCapability(capability)) for (const name of split(names)) deniedNames.delete(name);
+  const isAdmin = hasCapability('sys_admin');
   const filteredByArgument = ['socket', 'personality', ...(isAdmin ? [] : ['clone', 'clone3'])];
   const withArgument = (name: string, op: string, value: number, valueTwo = 0) => ({
     names: [name],
     args: [{ index: 0, op, value, valueTwo }],
   });
   const allowRules = [
-    { names: [...knownSyscalls].filter((name) => !denied.has(name) && !filteredByArgument.includes(name)) },
+    { names: [...knownSyscalls].filter((name) => !deniedNames.has(name) && !filteredByArgument.includes(name)) },
     // crun and runc cannot combine two conditions on one argument, so three rules allow the families below,
     // between and above the two refused ones.
     withArgument('socket', 'SCMP_CMP_LT', deniedSocketFamilies.alg),
@@ -106,8 +106,8 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
           ),
         ]),
   ];
-  const forbidden = [
-    { names: [...denied] },
+  const denyRules = [
+    { names: [...deniedNames] },
     ...Object.values(deniedSocketFamilies).map((family) => withArgument('socket', 'SCMP_CMP_EQ', family)),
     ...(isAdmin
       ? []
@@ -122,32 +122,32 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
     architectures: tables.map(({ name }) => name),
     syscalls: [
       ...allowRules.map((rule) => ({ ...rule, action: 'SCMP_ACT_ALLOW' })),
-      ...forbidden.map((rule) => ({ ...rule, action: 'SCMP_ACT_ERRNO', errnoRet: errnoNotPermitted })),
+      ...denyRules.map((rule) => ({ ...rule, action: 'SCMP_ACT_ERRNO', errnoRet: errnoNotPermitted })),
     ],
   };
 }
 
 /** Reads a localhost profile. Throws RuntimeError if the file is invalid. */
 export function parseProfile(name: string, bytes: Uint8Array): SeccompProfile {
-  const fail = (reason: string, cause?: unknown) => loadError(name, reason, cause);
+  const invalidProfileError = (reason: string, cause?: unknown) => loadError(name, reason, cause);
   let value: unknown;
   try {
     // Programs in Go write `null` for absent fields.
     value = parseUserFile(name, bytes, (text) => parseJsonText(text, (_key, part) => part ?? undefined));
   } catch (error) {
     if (!(error instanceof UserFileError)) throw error;
-    throw fail(error.line === undefined ? error.reason : `line ${error.line}: ${error.reason}`, error);
+    throw invalidProfileError(error.line === undefined ? error.reason : `line ${error.line}: ${error.reason}`, error);
   }
   const { defaultAction, syscalls = [], architectures = [] } = propertiesOf(value) as Partial<SeccompProfile>;
-  if (typeof defaultAction !== 'string') throw fail('it has no defaultAction');
-  if (!Array.isArray(syscalls)) throw fail('syscalls is not a list');
-  if (!Array.isArray(architectures)) throw fail('architectures is not a list');
+  if (typeof defaultAction !== 'string') throw invalidProfileError('it has no defaultAction');
+  if (!Array.isArray(syscalls)) throw invalidProfileError('syscalls is not a list');
+  if (!Array.isArray(architectures)) throw invalidProfileError('architectures is not a list');
   for (const { names, action, args = [] } of [...syscalls].map(
     (rule) => propertiesOf(rule) as Partial<SyscallRule>,
   )) {
     if (!Array.isArray(names) || typeof action !== 'string')
-      throw fail('each entry of syscalls needs names and an action');
-    if (!Array.isArray(args)) throw fail('args is not a list');
+      throw invalidProfileError('each entry of syscalls needs names and an action');
+    if (!Array.isArray(args)) throw invalidProfileError('args is not a list');
   }
   return value as SeccompProfile;
 }

@@ -117,9 +117,9 @@ export function ociSpec(input: SpecInput): Spec {
 export function capabilitiesOf(securityContext: SecurityContext | undefined, availableCapabilities: readonly string[]): string[] {
   if (securityContext?.privileged === true) return [...availableCapabilities];
   const addedNames = (securityContext?.addCapabilities ?? []).map(normalizeCapability);
-  const drop = (securityContext?.dropCapabilities ?? []).map(normalizeCapability);
-  const baseSet = drop.includes('CAP_ALL') ? [] : addedNames.includes('CAP_ALL') ? availableCapabilities : defaultCapabilities;
-  return availableCapabilities.filter((name) => (baseSet.includes(name) || addedNames.includes(name)) && !drop.includes(name));
+  const droppedNames = (securityContext?.dropCapabilities ?? []).map(normalizeCapability);
+  const baseSet = droppedNames.includes('CAP_ALL') ? [] : addedNames.includes('CAP_ALL') ? availableCapabilities : defaultCapabilities;
+  return availableCapabilities.filter((name) => (baseSet.includes(name) || addedNames.includes(name)) && !droppedNames.includes(name));
 }
 
 /** Returns the capabilities that a container adds by name and that the kubelet cannot grant. Pure. */

@@ -34,6 +34,6 @@ export function findUserNamespaceProblem(
  */
 export function firstHostIdOf({ linux, ip }: Pick<PodSandbox, 'linux' | 'ip'>): number | undefined {
   if (linux?.namespaceOptions.userns !== 'POD') return undefined;
-  const [, , third = 0, fourth = 0] = ip.split('.').map(Number);
-  return (third * 256 + fourth) * idsPerPod;
+  const [, , third = 0, fourthOctet = 0] = ip.split('.').map(Number);
+  return (third * 256 + fourthOctet) * idsPerPod;
 }

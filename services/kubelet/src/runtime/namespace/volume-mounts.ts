@@ -105,8 +105,8 @@ export function volumeMounts(options: VolumeMountsOptions): {
     const destination = `${options.resolved.get(outer) ?? outer}${mount.destination.slice(outer.length)}`;
     return { ...mount, destination };
   });
-  const depth = ({ destination }: OciMount) => destination.split('/').length;
-  return { mounts: resolvedMounts.sort((a, b) => depth(a) - depth(b)), steps };
+  const depthOf = ({ destination }: OciMount) => destination.split('/').length;
+  return { mounts: resolvedMounts.sort((a, b) => depthOf(a) - depthOf(b)), steps };
 }
 
 function optionsOf({

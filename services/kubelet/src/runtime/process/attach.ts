@@ -42,8 +42,8 @@ export async function attachToContainer(world: World, options: AttachOptions): P
   const shim = container.process;
   // SIGUSR1 tells the shim to close the pipe, so the container reads the end of its input.
   if (stdinOnce && shim !== undefined) void input?.exited.then(() => world.processes.signal(shim, 'SIGUSR1'));
-  const detached = new AbortController();
-  const { output, exited } = outputOf(world, options, detached.signal);
+  const detachController = new AbortController();
+  const { output, exited } = outputOf(world, options, detachController.signal);
   return {
     stdout: await output('stdout'),
     stderr: await output('stderr'),
@@ -54,7 +54,7 @@ export async function attachToContainer(world: World, options: AttachOptions): P
       if (tty) await (options.resize?.(size) ?? resize(world, directory, size));
     },
     close: () => {
-      detached.abort();
+      detachController.abort();
       input?.kill('SIGKILL');
       input?.release();
     },
@@ -65,7 +65,7 @@ export async function attachToContainer(world: World, options: AttachOptions): P
  * Returns the container's output from now on, separately for each stream, and its exit code after
  * both have been read completely.
  */
-function outputOf(world: World, { directory, status }: AttachOptions, detached: AbortSignal) {
+function outputOf(world: World, { directory, status }: AttachOptions, detachSignal: AbortSignal) {
   let onExit: (exitCode: number) => void = () => {};
   const exited = new Promise<number>((resolve) => {
     onExit = resolve;
@@ -81,7 +81,7 @@ function outputOf(world: World, { directory, status }: AttachOptions, detached: 
   const readStream = async function* (reader: LogReader, streamName: LogStream): AsyncGenerator<Uint8Array> {
     let hasExited = false;
     try {
-      while (!detached.aborted) {
+      while (!detachSignal.aborted) {
         const entries = await reader.next();
         for (const { stream, content } of entries) if (stream === streamName) yield content;
         if (entries.length > 0) continue;

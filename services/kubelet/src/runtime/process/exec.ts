@@ -30,7 +30,7 @@ export function exitCodeOf({ exitCode, signal }: ExitStatus): number {
  * volumes. `kubectl cp` runs `tar c` and rejects unexpected names, so an option tells tar to use the names
  * that the files have in the container.
  */
-export function execArgv(command: readonly string[], mounts: ContainerConfig['mounts']): string[] {
+export function toHostArgv(command: readonly string[], mounts: ContainerConfig['mounts']): string[] {
   const [program = '', ...args] = command.map((word) => hostPathOf(word, mounts));
   const isTarCreate = program.split('/').at(-1) === 'tar' && /^-?[a-z]*c[a-z]*$/.test(args[0] ?? '');
   if (!isTarCreate) return [program, ...args];
@@ -129,7 +129,7 @@ export async function startExec(
 }
 
 /** Returns the pids of the commands that run in a container. They are not descendants of its shim. */
-export async function execPids(world: World, directory: string): Promise<number[]> {
+export async function listExecPids(world: World, directory: string): Promise<number[]> {
   const folder = `${directory}/execs`;
   const pids: number[] = [];
   for (const name of (await world.disk.exists(folder)) ? await world.disk.list(folder) : []) {

@@ -94,11 +94,11 @@ export class ImageCatalogue {
 
   /** Returns undefined if there is no image of that name. Rejects if its description cannot be read. */
   async find(reference: string): Promise<Image | undefined> {
-    return (await this.entry(reference))?.image;
+    return (await this.findEntry(reference))?.image;
   }
 
   /** Like `find`, but also tells whether the image is a stand-in. */
-  async entry(reference: string): Promise<CatalogueEntry | undefined> {
+  async findEntry(reference: string): Promise<CatalogueEntry | undefined> {
     const name = imageName(reference);
     if (!/^[a-z0-9]+([._/-][a-z0-9]+)*$/.test(name)) return undefined;
     const folder = `${this.#directory}/${name}`;
@@ -111,21 +111,21 @@ export class ImageCatalogue {
         return undefined;
       throw error;
     }
-    const expand = (value: string) =>
+    const expandPlaceholders = (value: string) =>
       value.replace(/\$\{IMAGE_DIR\}/g, folder).replace(/\$\{NODE\}/g, this.#nodePath);
-    const image = parseImage(description, path, expand);
+    const image = parseImage(description, path, expandPlaceholders);
     const isStandIn = propertiesOf(description).standIn === true;
     return { image: isStandIn ? image : { folder, ...image }, isStandIn };
   }
 }
 
-function parseImage(value: unknown, path: string, expand: (text: string) => string): Image {
+function parseImage(value: unknown, path: string, expandPlaceholders: (text: string) => string): Image {
   const readField = (name: string): unknown => propertiesOf(value)[name];
   const env = readField('env') ?? {};
   const stringList = (name: string): string[] => {
     const list = readField(name) ?? [];
     if (!Array.isArray(list)) throw new Error(`${path} is not a valid image: ${name} must be a list`);
-    return list.map((part) => expand(String(part)));
+    return list.map((part) => expandPlaceholders(String(part)));
   };
   if (typeof env !== 'object' || env === null)
     throw new Error(`${path} is not a valid image: env must be an object`);
@@ -133,7 +133,7 @@ function parseImage(value: unknown, path: string, expand: (text: string) => stri
     entrypoint: stringList('entrypoint'),
     cmd: stringList('cmd'),
     optionsTo: stringList('optionsTo'),
-    env: Object.fromEntries(Object.entries(env).map(([key, text]) => [key, expand(String(text))])),
-    workingDir: expand(String(readField('workingDir') ?? '')),
+    env: Object.fromEntries(Object.entries(env).map(([key, text]) => [key, expandPlaceholders(String(text))])),
+    workingDir: expandPlaceholders(String(readField('workingDir') ?? '')),
   };
 }

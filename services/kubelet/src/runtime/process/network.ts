@@ -51,7 +51,7 @@ export async function runIp(world: World, args: readonly string[]): Promise<void
  * local addresses. The node's own network interface is unsuitable, because it disappears or returns with
  * another name when the network is disconnected. Other machines reach the addresses by a route.
  */
-export const deviceOf = (mode: NetworkMode): string | undefined => (mode === 'interface' ? 'lo' : undefined);
+export const podInterfaceOf = (mode: NetworkMode): string | undefined => (mode === 'interface' ? 'lo' : undefined);
 
 export async function addPodAddress(
   world: World,

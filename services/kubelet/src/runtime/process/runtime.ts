@@ -1,6 +1,6 @@
 import type { Logger } from '@kubelab/telemetry';
 import {
-  findScript,
+  findScriptUtility,
   type ProcessReference,
   terminalCommand,
   terminalReport,
@@ -29,11 +29,11 @@ import { recordedProcess } from '../recorded.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
 import { attachToContainer } from './attach.js';
-import { execArgv, execPids, execSync, killExecs, startExec } from './exec.js';
+import { toHostArgv, listExecPids, execSync, killExecs, startExec } from './exec.js';
 import { readText } from './files.js';
 import { commandOf, type Image, ImageCatalogue } from './images.js';
 import { type DnsServers, PodDnsSetup } from './names.js';
-import { addPodAddress, deviceOf, type NetworkMode, removePodAddress } from './network.js';
+import { addPodAddress, podInterfaceOf, type NetworkMode, removePodAddress } from './network.js';
 import { hostPathOf, replaceTerminationLogPath } from './paths.js';
 import { findContainerProblem, findSandboxProblem } from './refusals.js';
 import { processStats, sharedNetworkPods } from './stats.js';
@@ -67,7 +67,7 @@ export interface ProcessRuntimeOptions {
 const noRegistriesDefault =
   'this cluster runs pods as host processes and cannot pull images; to create a cluster with containers, run: kubelab up --name containers --runtime namespace';
 
-const podDeviceOf = ({ addressDevice, network }: ProcessRuntimeOptions) => addressDevice ?? deviceOf(network);
+const podDeviceOf = ({ addressDevice, network }: ProcessRuntimeOptions) => addressDevice ?? podInterfaceOf(network);
 
 interface Command {
   readonly argv: readonly string[];
@@ -131,11 +131,11 @@ export class ProcessRuntime implements ContainerRuntime {
     const sandbox: PodSandbox = {
       ...config,
       id: config.uid,
-      ip: config.hostNetwork ? nodeIp : this.#inventory.freeAddress(),
+      ip: config.hostNetwork ? nodeIp : this.#inventory.findFreeAddress(),
       directory: `${this.#inventory.podsDirectory}/${config.uid}`,
       createdAtMs: world.clock.nowMs(),
     };
-    this.#inventory.hold(sandbox); // Reserve the address before the first await.
+    this.#inventory.reserveSandbox(sandbox); // Reserve the address before the first await.
     try {
       await world.disk.makeDirectory(`${sandbox.directory}/containers`);
       await this.#dns.prepare(sandbox);
@@ -169,7 +169,7 @@ export class ProcessRuntime implements ContainerRuntime {
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
     const rejectionReason = findContainerProblem(config);
     if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason, { reason: 'CreateContainerError' });
-    const directory = this.#inventory.directory(`${podSandboxId}_${config.name}_${config.attempt}`);
+    const directory = this.#inventory.containerDirectory(`${podSandboxId}_${config.name}_${config.attempt}`);
     const mounts = await copyImageVolumes(config.mounts, this.#images, directory);
     return this.#inventory.createContainer(podSandboxId, { ...config, mounts });
   }
@@ -182,7 +182,7 @@ export class ProcessRuntime implements ContainerRuntime {
   async #startShim(containerId: string): Promise<void> {
     const file = this.#inventory.requireContainer(containerId);
     const { world } = this.#options;
-    const directory = this.#inventory.directory(containerId);
+    const directory = this.#inventory.containerDirectory(containerId);
     const { argv, env, workingDirectory } = await this.#buildCommand(file);
     const { tty, stdin } = file.config;
     const command = tty === true ? await inTerminal(world, { argv, env }, `${directory}/tty`) : argv;
@@ -193,7 +193,7 @@ export class ProcessRuntime implements ContainerRuntime {
     if (input !== '') await makePipe(world, input);
     // Remove the marker file that an interrupted start may have left behind.
     await world.disk.remove(`${directory}/${interruptedFile}`);
-    await this.#logs.ensure();
+    await this.#logs.ensureRunning();
     const child = await world.processes.spawn({
       ...shimCommand({ directory, input, logWriter: this.#logs.controlPipe }, command),
       env,
@@ -290,7 +290,7 @@ export class ProcessRuntime implements ContainerRuntime {
   async #killTerminalSession(containerId: string, shim: ProcessReference): Promise<void> {
     const { world } = this.#options;
     const terminalInfo = terminalReport(
-      (await readText(world, `${this.#inventory.directory(containerId)}/tty`)) ?? '',
+      (await readText(world, `${this.#inventory.containerDirectory(containerId)}/tty`)) ?? '',
     );
     const leader = terminalInfo === undefined ? undefined : await world.processes.reference(terminalInfo.pid);
     // The pid cannot be reused while the shim still waits for the process.
@@ -357,9 +357,9 @@ export class ProcessRuntime implements ContainerRuntime {
 
   async #rootPids(id: string, { process }: ContainerFile): Promise<number[]> {
     const { world } = this.#options;
-    const directory = this.#inventory.directory(id);
+    const directory = this.#inventory.containerDirectory(id);
     const report = await readText(world, `${directory}/tty`);
-    return [process?.pid, terminalReport(report ?? '')?.pid, ...(await execPids(world, directory))].filter(
+    return [process?.pid, terminalReport(report ?? '')?.pid, ...(await listExecPids(world, directory))].filter(
       (pid) => pid !== undefined,
     );
   }
@@ -370,7 +370,7 @@ export class ProcessRuntime implements ContainerRuntime {
 
   /** Restarts a log writer that has exited. To be called every second. */
   async ensureLogWriter(): Promise<void> {
-    if (this.#inventory.runningContainers().length > 0) await this.#logs.ensure();
+    if (this.#inventory.runningContainers().length > 0) await this.#logs.ensureRunning();
   }
 
   GetContainerEvents(onExit: (sandbox: PodSandbox) => void): void {
@@ -391,19 +391,19 @@ export class ProcessRuntime implements ContainerRuntime {
     if (process !== undefined && this.#events.isKnownRunning(id)) return file;
     // `process` is undefined if the command exited before its reference could be read.
     const isShimAlive = process !== undefined && (await world.processes.isAlive(process));
-    const text = await readText(world, `${this.#inventory.directory(id)}/exit`);
+    const text = await readText(world, `${this.#inventory.containerDirectory(id)}/exit`);
     if (text === undefined && isShimAlive) return file;
     if (text === undefined && process !== undefined)
       await world.processes.signal(process, 'SIGKILL', { group: true });
-    await killExecs(world, this.#inventory.directory(id));
-    await waitForLogDrain(world, this.#inventory.directory(id));
-    const interrupted = await world.disk.exists(`${this.#inventory.directory(id)}/${interruptedFile}`);
+    await killExecs(world, this.#inventory.containerDirectory(id));
+    await waitForLogDrain(world, this.#inventory.containerDirectory(id));
+    const interrupted = await world.disk.exists(`${this.#inventory.containerDirectory(id)}/${interruptedFile}`);
     const currentFile = this.#inventory.findContainer(id) ?? file;
     if (currentFile.exitCode !== undefined) return currentFile; // A concurrent check has already recorded the exit.
     const exitCode = text === undefined || text === '' ? 137 : Number(text);
-    const exited: ContainerFile = { ...currentFile, exitCode, finishedAtMs: world.clock.nowMs(), interrupted };
-    await this.#inventory.save(id, exited);
-    return exited;
+    const exitedFile: ContainerFile = { ...currentFile, exitCode, finishedAtMs: world.clock.nowMs(), interrupted };
+    await this.#inventory.save(id, exitedFile);
+    return exitedFile;
   }
 
   async ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
@@ -420,12 +420,12 @@ export class ProcessRuntime implements ContainerRuntime {
   ): Promise<CommandStreams> {
     const file = this.#inventory.requireContainer(containerId);
     const { env, workingDirectory, wrapCommand } = await this.#buildCommand(file);
-    const commandParts = execArgv(command, file.config.mounts);
+    const commandParts = toHostArgv(command, file.config.mounts);
     await this.#assertExecutable(commandParts[0] ?? '', env.PATH ?? this.#options.path);
     const argv = await wrapCommand(commandParts);
     const environment = tty ? { TERM: 'xterm', ...env } : env;
     const { world } = this.#options;
-    return startExec(world, this.#inventory.directory(containerId), {
+    return startExec(world, this.#inventory.containerDirectory(containerId), {
       argv,
       env: environment,
       workingDirectory,
@@ -436,7 +436,7 @@ export class ProcessRuntime implements ContainerRuntime {
   Attach(containerId: string): Promise<CommandStreams> {
     return attachToContainer(this.#options.world, {
       file: this.#inventory.requireContainer(containerId),
-      directory: this.#inventory.directory(containerId),
+      directory: this.#inventory.containerDirectory(containerId),
       status: () => this.ContainerStatus(containerId),
     });
   }
@@ -459,7 +459,7 @@ export class ProcessRuntime implements ContainerRuntime {
 
 /** Rejects with RuntimeError if this machine cannot make terminals. */
 async function inTerminal({ disk }: World, { argv, env }: Pick<Command, 'argv' | 'env'>, report: string) {
-  const script = await findScript(disk, env.PATH).catch((error: Error) => {
+  const script = await findScriptUtility(disk, env.PATH).catch((error: Error) => {
     throw new RuntimeError(error.message, { cause: error });
   });
   return terminalCommand(argv, { report, script, shell: env.SHELL });

@@ -13,9 +13,9 @@ export async function toContainerStatus(
   world: World,
   { id, directory }: { readonly id: string; readonly directory: string },
   container: Container,
-  detail: RemoteStatus,
+  remoteStatus: RemoteStatus,
 ): Promise<ContainerStatus> {
-  const { state, createdAt, startedAt, finishedAt, exitCode, reason, message, imageRef } = detail;
+  const { state, createdAt, startedAt, finishedAt, exitCode, reason, message, imageRef } = remoteStatus;
   const { disk } = world;
   const hasExited = state === 'CONTAINER_EXITED' || state === 'CONTAINER_UNKNOWN';
   const annotations = fromPairs(container.annotations);

@@ -15,17 +15,17 @@ export async function imageUserOf(
   image: () => Promise<RemoteImage | undefined>,
 ): Promise<ImageUser> {
   const { runAsNonRoot = false, runAsUser, runAsGroup } = linux?.securityContext ?? {};
-  const fail = (reason: string) => {
+  const throwNonRootError = (reason: string) => {
     throw new RuntimeError(`container has runAsNonRoot and ${reason}`, {
       reason: 'CreateContainerConfigError',
     });
   };
-  if (runAsNonRoot && runAsUser === 0) fail('runAsUser is 0');
+  if (runAsNonRoot && runAsUser === 0) throwNonRootError('runAsUser is 0');
   if (runAsUser !== undefined || (!runAsNonRoot && runAsGroup === undefined)) return {};
   const { username = '', uid: { value: uid } = { value: 0 } } = (await image()) ?? {};
   if (runAsNonRoot && username !== '')
-    fail(`image has non-numeric user (${username}), cannot verify user is non-root`);
-  if (runAsNonRoot && uid === 0) fail('image will run as root');
+    throwNonRootError(`image has non-numeric user (${username}), cannot verify user is non-root`);
+  if (runAsNonRoot && uid === 0) throwNonRootError('image will run as root');
   if (runAsGroup === undefined) return {};
   return username === '' ? { runAsUser: { value: uid } } : { runAsUsername: username };
 }

@@ -237,7 +237,7 @@ const handlerFeatures = message({ recursiveReadOnlyMounts: bool(1) });
 const runtimeHandler = message({ name: text(1), features: packedReader(2, () => handlerFeatures) });
 export type RuntimeHandler = Message<typeof runtimeHandler>;
 const runtimeFeatures = message({ supplementalGroupsPolicy: bool(1) });
-const empty = message({});
+const emptyMessage = message({});
 const sandboxId = message({ podSandboxId: text(1) });
 const containerId = message({ containerId: text(1) });
 const labelFilter = (id: number) => message({ labelSelector: pairs(id) });
@@ -272,7 +272,7 @@ export const criMethods = {
   runtimeConfig: defineMethod(
     'RuntimeService',
     'RuntimeConfig',
-    empty,
+    emptyMessage,
     message({ linux: packedReader(1, () => message({ cgroupDriver: choice(1, ['SYSTEMD', 'CGROUPFS']) })) }),
   ),
   runPodSandbox: defineMethod(
@@ -281,8 +281,8 @@ export const criMethods = {
     message({ config: packedReader(1, () => sandboxConfig), runtimeHandler: text(2) }),
     sandboxId,
   ),
-  stopPodSandbox: defineMethod('RuntimeService', 'StopPodSandbox', sandboxId, empty),
-  removePodSandbox: defineMethod('RuntimeService', 'RemovePodSandbox', sandboxId, empty),
+  stopPodSandbox: defineMethod('RuntimeService', 'StopPodSandbox', sandboxId, emptyMessage),
+  removePodSandbox: defineMethod('RuntimeService', 'RemovePodSandbox', sandboxId, emptyMessage),
   podSandboxStatus: defineMethod(
     'RuntimeService',
     'PodSandboxStatus',
@@ -305,14 +305,14 @@ export const criMethods = {
     }),
     containerId,
   ),
-  startContainer: defineMethod('RuntimeService', 'StartContainer', containerId, empty),
+  startContainer: defineMethod('RuntimeService', 'StartContainer', containerId, emptyMessage),
   stopContainer: defineMethod(
     'RuntimeService',
     'StopContainer',
     message({ containerId: text(1), timeout: int(2) }),
-    empty,
+    emptyMessage,
   ),
-  removeContainer: defineMethod('RuntimeService', 'RemoveContainer', containerId, empty),
+  removeContainer: defineMethod('RuntimeService', 'RemoveContainer', containerId, emptyMessage),
   listContainers: defineMethod(
     'RuntimeService',
     'ListContainers',
@@ -329,9 +329,9 @@ export const criMethods = {
     'RuntimeService',
     'UpdateContainerResources',
     message({ containerId: text(1), linux: packedReader(2, () => resources) }),
-    empty,
+    emptyMessage,
   ),
-  reopenContainerLog: defineMethod('RuntimeService', 'ReopenContainerLog', containerId, empty),
+  reopenContainerLog: defineMethod('RuntimeService', 'ReopenContainerLog', containerId, emptyMessage),
   execSync: defineMethod(
     'RuntimeService',
     'ExecSync',
@@ -382,7 +382,7 @@ export const criMethods = {
     message({ image: packedReader(1, () => image) }),
   ),
   listImages: defineMethod('ImageService', 'ListImages', message({}), message({ images: many(1, () => image) })),
-  removeImage: defineMethod('ImageService', 'RemoveImage', message({ image: packedReader(1, () => imageSpec) }), empty),
+  removeImage: defineMethod('ImageService', 'RemoveImage', message({ image: packedReader(1, () => imageSpec) }), emptyMessage),
   pullImage: defineMethod(
     'ImageService',
     'PullImage',

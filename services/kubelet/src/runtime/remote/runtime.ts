@@ -231,7 +231,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const { pidTarget } = config.linux?.securityContext ?? {};
     const targetId = pidTarget === undefined ? undefined : this.#remoteId(pidTarget);
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
-    const directory = this.#directory(id);
+    const directory = this.#containerDirectory(id);
     await createLog(world, directory);
     const mounts = await prepareContainerMounts(world, sandbox, config, this.#subPaths(id), image);
     const logPath = `containers/${config.name}_${config.attempt}/${logLink}`;
@@ -266,7 +266,7 @@ export class RemoteRuntime implements ContainerRuntime {
     }
     const { world } = this.#options;
     await removeWithMounts(world, this.#subPaths(containerId));
-    await world.disk.remove(this.#directory(containerId));
+    await world.disk.remove(this.#containerDirectory(containerId));
   }
 
   UnenforcedPodLimits(): readonly string[] {
@@ -300,9 +300,9 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async #status(id: string, container: Container): Promise<ContainerStatus | undefined> {
-    const detail = await this.#cachedStatus(container);
-    if (detail === undefined) return undefined;
-    return toContainerStatus(this.#options.world, { id, directory: this.#directory(id) }, container, detail);
+    const remoteStatus = await this.#cachedStatus(container);
+    if (remoteStatus === undefined) return undefined;
+    return toContainerStatus(this.#options.world, { id, directory: this.#containerDirectory(id) }, container, remoteStatus);
   }
 
   /** Requests the details of a container only after its state has changed. */
@@ -425,7 +425,7 @@ export class RemoteRuntime implements ContainerRuntime {
   async ensureLogWriter(): Promise<void> {
     for (const [id, { remoteId: containerId }] of this.#containers) {
       if (this.#statuses.get(containerId)?.state !== 'CONTAINER_RUNNING') continue;
-      if (await rotateLog(this.#options.world, this.#directory(id)))
+      if (await rotateLog(this.#options.world, this.#containerDirectory(id)))
         await this.#call(criMethods.reopenContainerLog, { containerId });
     }
   }
@@ -440,7 +440,7 @@ export class RemoteRuntime implements ContainerRuntime {
     return { labelSelector: uid === undefined ? node : [...node, { key: labels.uid, value: uid }] };
   }
 
-  #directory(containerId: string): string {
+  #containerDirectory(containerId: string): string {
     const [uid = '', ...nameAndAttempt] = containerId.split('_');
     return `${this.#options.dataDirectory}/pods/${uid}/containers/${nameAndAttempt.join('_')}`;
   }

@@ -14,13 +14,13 @@ export async function openCommand(
 ): Promise<CommandStreams> {
   const connection = await connect(url, 'v4.channel.k8s.io');
   const openStream = (streamtype: string) => connection.open(new Map([['streamtype', streamtype]]));
-  const error = await openStream('error');
+  const errorStream = await openStream('error');
   const stdin = options.stdin ? await openStream('stdin') : undefined;
   const stdout = await openStream('stdout');
   // With a TTY, stderr is merged into stdout.
   const stderr = options.tty ? undefined : await openStream('stderr');
   const resize = options.tty ? await openStream('resize') : undefined;
-  const exited = exitCodeOf(error.data).finally(() => connection.close());
+  const exited = readExitCode(errorStream.data).finally(() => connection.close());
   return {
     stdout: stdout.data,
     stderr: stderr?.data ?? emptyStream(),
@@ -38,10 +38,10 @@ export async function openPort(url: string, port: number): Promise<TcpStreams> {
   const connection = await connect(url, 'portforward.k8s.io');
   const headers = { port: String(port), requestid: '0' };
   const openStream = (streamtype: string) => connection.open(new Map(Object.entries({ ...headers, streamtype })));
-  const error = await openStream('error');
-  await error.end();
+  const errorStream = await openStream('error');
+  await errorStream.end();
   const dataStream = await openStream('data');
-  const errorText = readAllText(error.data);
+  const errorText = readAllText(errorStream.data);
   const received = async function* (): AsyncGenerator<Uint8Array> {
     try {
       yield* dataStream.data;
@@ -115,7 +115,7 @@ function transportOf(socket: Socket): ByteTransport {
  * At the end of a command, the error stream has a Status, or nothing if the connection broke. Rejects with
  * RuntimeError if the command could not be started.
  */
-async function exitCodeOf(data: AsyncIterable<Uint8Array>): Promise<number> {
+async function readExitCode(data: AsyncIterable<Uint8Array>): Promise<number> {
   const text = await readAllText(data);
   if (text === '') return 137;
   const { status, details, message } = JSON.parse(text);

@@ -41,12 +41,12 @@ export class FlowTracker {
   ): Pick<PodSockets, 'listening' | 'flows' | 'isTruncated'> {
     const listeners = tcp.filter(({ state }) => state === 'listening');
     const serverPorts = new Set(listeners.map(({ local }) => local.port));
-    const earlier = this.#connectionsByCookie;
+    const previousConnections = this.#connectionsByCookie;
     const flowsByPeer = new Map<string, SocketFlow>();
     this.#connectionsByCookie = new Map();
     for (const socket of tcp) {
       if (!isExternalConnection(socket, serverPorts)) continue;
-      const previousConnection = earlier.get(socket.cookie);
+      const previousConnection = previousConnections.get(socket.cookie);
       // A connection keeps its direction when its listener closes.
       const direction = previousConnection?.flow.direction ?? (serverPorts.has(socket.local.port) ? 'in' : 'out');
       const periodMs = isLate && previousConnection === undefined ? 0 : sampleTime.periodMs;
@@ -79,10 +79,10 @@ function listeningOf(
   protocol: ListeningSocket['protocol'],
   sockets: readonly KernelSocket[],
 ): ListeningSocket[] {
-  const distinct = new Map(
+  const socketsByAddress = new Map(
     sockets.map(({ local }) => [`${local.address} ${local.port}`, { protocol, ...local }]),
   );
-  return [...distinct.values()].sort((a, b) => a.port - b.port);
+  return [...socketsByAddress.values()].sort((a, b) => a.port - b.port);
 }
 
 function flowOf(

@@ -59,14 +59,14 @@ export class SocketSampler {
     const timeMs = Math.round(telemetry.tracer.nowMs());
     const sampleTime = { timeMs, periodMs: Math.max(0, timeMs - (this.#previousMs ?? timeMs)) };
     const socketsByPod = await this.#readPods(sources);
-    const earlier = this.#trackers;
+    const previousTrackers = this.#trackers;
     this.#trackers = new Map();
     this.#previousMs = timeMs;
     const pods = sources.flatMap(({ sandbox }): PodSockets | [] => {
       const { id, uid, namespace, name, ip, additionalIps = [], hostNetwork } = sandbox;
       const socketLists = socketsByPod.get(id);
       if (socketLists === undefined) return [];
-      const tracker = earlier.get(id) ?? new FlowTracker();
+      const tracker = previousTrackers.get(id) ?? new FlowTracker();
       this.#trackers.set(id, tracker);
       const addresses = hostNetwork ? [] : [ip, ...additionalIps];
       const lacksUdp = socketLists.udp === undefined || undefined;

@@ -63,13 +63,13 @@ export const confinement: readonly Behaviour[] = [
           ...neverRestart,
           containers: [scriptContainer(inspection, withSeccomp(type, addedCapabilities))],
         }).output();
-      const [filtered, adminOutput, unconfined] = await Promise.all([
+      const [filteredOutput, adminOutput, unconfined] = await Promise.all([
         runCheckScript('filtered', 'RuntimeDefault', []),
         runCheckScript('admin', 'RuntimeDefault', ['SYS_ADMIN']),
         runCheckScript('free', 'Unconfined', ['SYS_ADMIN']),
       ]);
-      assert.match(filtered, /Seccomp:\s+2/);
-      assert.doesNotMatch(filtered, /unshared/);
+      assert.match(filteredOutput, /Seccomp:\s+2/);
+      assert.doesNotMatch(filteredOutput, /unshared/);
       assert.match(adminOutput, /Seccomp:\s+2[\s\S]*unshared/);
       const execPod = createPod(node, 'served', {
         containers: [scriptContainer('exec sleep 300', withSeccomp('RuntimeDefault', []))],

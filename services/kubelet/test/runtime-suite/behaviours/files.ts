@@ -171,12 +171,12 @@ export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'hostPath, and subPath of a volume',
     run: async (node) => {
-      const host = `${node.directory}/host`;
-      await world.disk.makeDirectory(`${host}/below/deep`);
-      await world.disk.writeFileAtomic(`${host}/below/deep/file`, 'from the host');
+      const hostDirectory = `${node.directory}/host`;
+      await world.disk.makeDirectory(`${hostDirectory}/below/deep`);
+      await world.disk.writeFileAtomic(`${hostDirectory}/below/deep/file`, 'from the host');
       const pod = createPod(node, 'host-path', {
         ...neverRestart,
-        volumes: [{ name: 'host', hostPath: { path: host, type: 'Directory' } }],
+        volumes: [{ name: 'host', hostPath: { path: hostDirectory, type: 'Directory' } }],
         containers: [
           {
             name: 'main',
@@ -189,7 +189,7 @@ export const fileBehaviours: readonly Behaviour[] = [
         ],
       });
       assert.equal((await pod.terminated()).exitCode, 0);
-      assert.equal(new TextDecoder().decode(await world.disk.readFile(`${host}/answer`)), 'from the host');
+      assert.equal(new TextDecoder().decode(await world.disk.readFile(`${hostDirectory}/answer`)), 'from the host');
     },
   },
   {
@@ -301,8 +301,8 @@ export const fileBehaviours: readonly Behaviour[] = [
       ]);
       await session.write(new TextEncoder().encode('hello\n'));
       session.endInput();
-      const [out, err] = await Promise.all([textOf(session.stdout), textOf(session.stderr)]);
-      assert.deepEqual([out, err, await session.exited], ['hello green\n', 'bad\n', 7]);
+      const [out, stderr] = await Promise.all([textOf(session.stdout), textOf(session.stderr)]);
+      assert.deepEqual([out, stderr, await session.exited], ['hello green\n', 'bad\n', 7]);
       assert.equal(await pod.exec('ls', '/data'), 'here\n');
       assert.match(await pod.exec('env'), /^dotted\.name=kept$/m);
       const missingProgramExec = pod.talk(['nothing-of-this-name']).then(({ exited }) => exited);

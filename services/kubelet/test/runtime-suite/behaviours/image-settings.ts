@@ -39,13 +39,13 @@ export const imageSettings: readonly Behaviour[] = [
       const scriptText = 'cat /image/data/seed /part/seed; touch /part/x 2>&1; grep " /image " /proc/mounts';
       const pod = withImageVolume(node, 'of-image', 'app', scriptContainer(scriptText, mounts('/part', 'opt/data')));
       assert.match(await pod.output(), /^(of the image\n){2}.*Read-only file system\n.* ro,.*nodev/);
-      for (const [name, reference, overrides, event] of [
+      for (const [name, reference, overrides, expectedEvent] of [
         ['image-lacks', 'app', mounts('/part', 'var/run'), /"var\/run" is not a folder of the image/],
         ['image-absent', 'absent', {}, /Failed to pull image "absent"/],
         ['image-nested', 'app', mounts('/image/new', 'data'), /Failed .*\/image\/new|read-only/i],
       ] as const) {
-        const failing = withImageVolume(node, name, reference, scriptContainer('true', overrides));
-        await failing.until(String(event), () => event.test(failing.events().join('\n')));
+        const failingPod = withImageVolume(node, name, reference, scriptContainer('true', overrides));
+        await failingPod.until(String(expectedEvent), () => expectedEvent.test(failingPod.events().join('\n')));
       }
     },
   },
@@ -135,7 +135,7 @@ export const imageSettings: readonly Behaviour[] = [
         allowPrivilegeEscalation: false,
         capabilities: { drop: ['ALL'], add: ['NET_BIND_SERVICE'] },
       };
-      const effectiveCapabilities = async (program: string) => {
+      const readCapabilities = async (program: string) => {
         const pod = createAppPod(node, program, {
           name: 'main',
           command: [program, '/proc/self/status'],
@@ -143,7 +143,7 @@ export const imageSettings: readonly Behaviour[] = [
         });
         return /^CapEff:\s*(\w+)$/m.exec(await pod.output())?.[1];
       };
-      assert.deepEqual(await Promise.all(['able-cat', 'cat'].map(effectiveCapabilities)), [
+      assert.deepEqual(await Promise.all(['able-cat', 'cat'].map(readCapabilities)), [
         '0000000000000400',
         '0000000000000000',
       ]);
@@ -155,12 +155,12 @@ export const imageSettings: readonly Behaviour[] = [
     run: async (node) => {
       const odd = createAppPod(node, 'odd-path', { name: 'main', command: ['/opt/k=v/run', 'echo', 'x'] });
       const plain = createAppPod(node, 'no-interpreter', { name: 'main', command: ['/opt/no-interpreter'] });
-      const folder = createAppPod(node, 'folder-command', { name: 'main', command: ['/opt'] });
+      const directoryPod = createAppPod(node, 'folder-command', { name: 'main', command: ['/opt'] });
       const missingPathPod = createAppPod(node, 'absent-path', { name: 'main', command: ['/opt/absent'] });
       assert.equal(await odd.output(), 'script echo x\n');
       assert.match(await plain.output(), /exec format error/i);
       assert.ok([1, 255].includes((await plain.terminated()).exitCode), 'runc has 255 from version 1.2 on');
-      assert.match((await folder.terminated()).message ?? '', /exec: .*(permission denied|is a directory)/);
+      assert.match((await directoryPod.terminated()).message ?? '', /exec: .*(permission denied|is a directory)/);
       assert.match(
         (await missingPathPod.terminated()).message ?? '',
         /stat \/opt\/absent: no such file or directory/,

@@ -331,7 +331,7 @@ export const isolation: readonly Behaviour[] = [
       const withCapabilities = (add: string[], drop: string[]) => ({
         securityContext: { capabilities: { add, drop }, allowPrivilegeEscalation: false },
       });
-      const defaults = createPod(node, 'caps-usual', { ...neverRestart, containers: [scriptContainer(text)] });
+      const defaultCapsPod = createPod(node, 'caps-usual', { ...neverRestart, containers: [scriptContainer(text)] });
       const none = createPod(node, 'caps-none', {
         ...neverRestart,
         containers: [scriptContainer(text, withCapabilities([], ['ALL']))],
@@ -342,7 +342,7 @@ export const isolation: readonly Behaviour[] = [
       });
       // Docker's 14 capabilities, of which the namespace runtime leaves out MKNOD.
       const defaultMask = node.runtimeName === 'cri' ? 'a80425fb' : 'a00425fb';
-      assert.match(await defaults.output(), new RegExp(`CapBnd:\\t00000000${defaultMask}\\nNoNewPrivs:\\t0`));
+      assert.match(await defaultCapsPod.output(), new RegExp(`CapBnd:\\t00000000${defaultMask}\\nNoNewPrivs:\\t0`));
       assert.match(await none.output(), /CapBnd:\t0000000000000000\nNoNewPrivs:\t1/);
       assert.match(await withOneCapability.output(), /CapBnd:\t0000000000000400\nNoNewPrivs:\t1/);
     },

@@ -121,7 +121,7 @@ export const owners: readonly Behaviour[] = [
           volume,
           securityContext,
         });
-        await node.dropPods();
+        await node.deletePods();
         return output;
       };
       assert.equal(await inspect('OnRootMismatch'), '0 2000 2770\n0 2000 660\n');

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { hostDevices } from '../../../src/runtime/namespace/host/host.adapter.js';
+import { listHostDevices } from '../../../src/runtime/namespace/host/host.adapter.js';
 import type { Behaviour } from '../behaviour.js';
 import { scriptContainer, TestPod } from '../harness.js';
 
@@ -50,11 +50,11 @@ export const processes: readonly Behaviour[] = [
     run: async (node) => {
       const inspection = 'ls /proc/self/fd; umask; stat -c %a /; grep -E "^Sig(Ign|Blk)" /proc/self/status';
       // The fourth descriptor is the folder that `ls` reads.
-      const expected = /^0\n1\n2\n3\n0022\n755\nSigBlk:\s+0+\nSigIgn:\s+0+[04]\n/;
+      const expectedOutput = /^0\n1\n2\n3\n0022\n755\nSigBlk:\s+0+\nSigIgn:\s+0+[04]\n/;
       const pod = createPod(node, 'start-state', { containers: [scriptContainer(`${inspection}; exec sleep 60`)] });
-      assert.match(await pod.untilLogged('SigIgn'), expected);
+      assert.match(await pod.untilLogged('SigIgn'), expectedOutput);
       await pod.untilReady();
-      assert.match(await pod.exec('sh', '-c', inspection), expected);
+      assert.match(await pod.exec('sh', '-c', inspection), expectedOutput);
     },
   },
   {
@@ -114,7 +114,7 @@ export const processes: readonly Behaviour[] = [
     name: 'each container has its own /dev; a privileged container has the host’s devices',
     not: { process: hostProcessReason },
     run: async (node) => {
-      const devices = (await hostDevices()).filter((path) => /tun|fuse|kmsg/.test(path));
+      const devices = (await listHostDevices()).filter((path) => /tun|fuse|kmsg/.test(path));
       const inspection = `for at in /dev/left ${devices.join(' ')}; do test -e $at && echo $at; done; true`;
       const pod = createPod(node, 'own-dev', {
         ...neverRestart,

@@ -73,8 +73,8 @@ async function processInput(
 function applyRules(interpreter: Machine, rules: readonly Rule[], activeRangeRules: Set<Rule>): Jump {
   for (const rule of rules) {
     const { pattern, endPattern, action } = rule;
-    if (pattern !== undefined && !activeRangeRules.has(rule) && !interpreter.holds(pattern)) continue;
-    if (endPattern === undefined || interpreter.holds(endPattern)) activeRangeRules.delete(rule);
+    if (pattern !== undefined && !activeRangeRules.has(rule) && !interpreter.evaluateCondition(pattern)) continue;
+    if (endPattern === undefined || interpreter.evaluateCondition(endPattern)) activeRangeRules.delete(rule);
     else activeRangeRules.add(rule);
     const jump = interpreter.run(action);
     if (jump !== undefined) return jump;

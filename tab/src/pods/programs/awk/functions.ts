@@ -5,7 +5,7 @@ import { asciiCharacter } from '../../system/escapes.js';
 import { applyFormat } from '../../system/format.js';
 import { type Regex, replaceMatches } from '../../system/regex.js';
 import type { FunctionName } from './syntax.js';
-import { compare, finite, toNumber, toText, type Value } from './values.js';
+import { compare, requireFinite, toNumber, toText, type Value } from './values.js';
 
 const binaryOperators = new Map(
   Object.entries<(left: Value, right: Value) => string | number | boolean>({
@@ -29,7 +29,7 @@ export function applyOperator(operator: string, left: Value, right: Value): Valu
   const operation = binaryOperators.get(operator);
   if (operation === undefined) throw new Error(`expected a binary operator, got ${operator}`);
   const result = operation(left, right);
-  return typeof result === 'string' ? result : finite(Number(result));
+  return typeof result === 'string' ? result : requireFinite(Number(result));
 }
 
 export function applyFunction(
@@ -43,7 +43,7 @@ export function applyFunction(
     case 'int':
       return Math.trunc(toNumber(first));
     case 'sqrt':
-      return finite(Math.sqrt(toNumber(first)));
+      return requireFinite(Math.sqrt(toNumber(first)));
     case 'tolower':
       return toText(first).toLowerCase();
     case 'toupper':

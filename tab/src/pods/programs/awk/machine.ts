@@ -26,7 +26,7 @@ export class Machine {
     this.#write = write;
   }
 
-  holds(condition: Expression): boolean {
+  evaluateCondition(condition: Expression): boolean {
     return isTrue(this.#evaluate(condition));
   }
 
@@ -54,9 +54,9 @@ export class Machine {
         this.#write(memory.trackSize(this.#evaluateText({ kind: 'call', name: 'sprintf', args: statement.args })));
         return undefined;
       case 'if':
-        return this.run(this.holds(statement.condition) ? statement.body : statement.otherwise);
+        return this.run(this.evaluateCondition(statement.condition) ? statement.body : statement.otherwise);
       case 'while':
-        while (this.holds(statement.condition)) {
+        while (this.evaluateCondition(statement.condition)) {
           const jump = this.run(statement.body);
           if (jump === 'break') break;
           if (jump === 'next' || jump === 'exit') return jump;
@@ -112,7 +112,7 @@ export class Machine {
       case 'in':
         return Number(this.memory.array(expression.array).has(this.#join(expression.subscripts, 'SUBSEP')));
       case 'conditional':
-        return this.#evaluate(this.holds(expression.condition) ? expression.ifTrue : expression.ifFalse);
+        return this.#evaluate(this.evaluateCondition(expression.condition) ? expression.ifTrue : expression.ifFalse);
       case 'assignment': {
         const { operator } = expression;
         const target = this.#reference(expression.target);
@@ -133,8 +133,8 @@ export class Machine {
   }
 
   #evaluateBinary({ operator, left, right }: ExpressionOf<'binary'>): Value {
-    if (operator === '&&') return Number(this.holds(left) && this.holds(right));
-    if (operator === '||') return Number(this.holds(left) || this.holds(right));
+    if (operator === '&&') return Number(this.evaluateCondition(left) && this.evaluateCondition(right));
+    if (operator === '||') return Number(this.evaluateCondition(left) || this.evaluateCondition(right));
     if (!operator.endsWith('~')) return applyOperator(operator, this.#evaluate(left), this.#evaluate(right));
     const text = this.#evaluateText(left);
     return Number(compileRegex(this.#regexText(right)).test(text) === (operator === '~'));

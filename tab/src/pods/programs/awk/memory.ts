@@ -23,7 +23,7 @@ export class AwkMemory {
 
   variable(name: string): Reference {
     if (name === 'NF') {
-      return { get: () => this.#fields.length, set: (value) => this.#resize(fieldCount(value)) };
+      return { get: () => this.#fields.length, set: (value) => this.#resize(toFieldCount(value)) };
     }
     if (this.isArray(name)) throw new ProgramError(`${name} is an array`, 2);
     return {
@@ -40,7 +40,7 @@ export class AwkMemory {
   }
 
   field(position: Value): Reference {
-    const index = fieldIndex(position);
+    const index = toFieldIndex(position);
     if (index === 0) return { get: () => this.#record, set: (value) => this.setRecord(this.trackSize(value)) };
     return {
       get: () => (index > this.#fields.length ? '' : this.#fields[index - 1]),
@@ -100,12 +100,12 @@ export class AwkMemory {
   }
 }
 
-function fieldCount(value: Value): number {
+function toFieldCount(value: Value): number {
   if (!/^(0|[1-9]\d*)$/.test(toText(value))) throw new UnsupportedError(`setting NF to '${toText(value)}'`);
   return toNumber(value);
 }
 
-function fieldIndex(value: Value): number {
+function toFieldIndex(value: Value): number {
   const index = toNumber(value);
   if (index < 0) throw new UnsupportedError('a negative field number');
   return Math.trunc(index);

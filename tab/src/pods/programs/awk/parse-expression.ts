@@ -34,7 +34,7 @@ export class ExpressionParser {
   }
 
   /** Reads a list up to and including its closing bracket. */
-  enclosed(closingBracket: RegExp): Expression[] {
+  parseListUntil(closingBracket: RegExp): Expression[] {
     const items = this.#parseList({ isPrinting: false });
     this.#source.expect(closingBracket);
     return items;
@@ -43,22 +43,22 @@ export class ExpressionParser {
   #parseList({ isPrinting }: { readonly isPrinting: boolean }): Expression[] {
     const wasPrinting = this.#isPrinting;
     this.#isPrinting = isPrinting;
-    const items = [this.expression()];
-    while (this.#source.has(/,/y)) {
+    const items = [this.parseExpression()];
+    while (this.#source.acceptToken(/,/y)) {
       this.#source.skipNewlines();
-      items.push(this.expression());
+      items.push(this.parseExpression());
     }
     this.#isPrinting = wasPrinting;
     return items;
   }
 
-  expression(): Expression {
+  parseExpression(): Expression {
     return this.#source.nested(() => {
       const condition = this.#logical(/\|\|/y, () => this.#logical(/&&/y, () => this.#membership()));
-      if (!this.#source.has(/\?/y)) return condition;
-      const ifTrue = this.expression();
+      if (!this.#source.acceptToken(/\?/y)) return condition;
+      const ifTrue = this.parseExpression();
       this.#source.expect(/:/y);
-      return { kind: 'conditional', condition, ifTrue, ifFalse: this.expression() };
+      return { kind: 'conditional', condition, ifTrue, ifFalse: this.parseExpression() };
     });
   }
 
@@ -75,7 +75,7 @@ export class ExpressionParser {
       // Reports an unsupported expression before the program runs.
       compileRegex(String(left.right.value));
     }
-    if (!this.#source.has(/in\b/y)) return left;
+    if (!this.#source.acceptToken(/in\b/y)) return left;
     return {
       kind: 'in',
       subscripts: left.kind === 'group' ? left.items : [left],
@@ -93,7 +93,7 @@ export class ExpressionParser {
     const product = () => this.#leftAssociative(/[*/%](?![=*])/y, () => this.#unary());
     const sum = () => this.#leftAssociative(/\+(?![=+])|-(?![=-])/y, product);
     let left = sum();
-    while (this.#source.has(/(?!(in|else)\b)(?=[\w"$(.]|\+\+|--|![^=~])/y)) {
+    while (this.#source.acceptToken(/(?!(in|else)\b)(?=[\w"$(.]|\+\+|--|![^=~])/y)) {
       const right = sum();
       if (right.kind === 'assignment') throw bareAssignmentError('in a concatenation');
       left = { kind: 'binary', operator: '', left, right };
@@ -119,8 +119,8 @@ export class ExpressionParser {
       return { kind: 'unary', operator, operand };
     }
     const left = this.#update();
-    if (source.has(/\*\*/y)) throw new UnsupportedError('the operator **; use ^');
-    if (!source.has(/\^/y)) return left;
+    if (source.acceptToken(/\*\*/y)) throw new UnsupportedError('the operator **; use ^');
+    if (!source.acceptToken(/\^/y)) return left;
     return { kind: 'binary', operator: '^', left, right: source.nested(() => this.#unary()) };
   }
 
@@ -129,7 +129,7 @@ export class ExpressionParser {
     const source = this.#source;
     const prefix = source.token(/\+\+|--/y);
     // mawk increments the variable in `$i++`, but POSIX increments the field.
-    if (source.has(/(?=\$[ \t]*[A-Za-z_]\w*[ \t]*(\+\+|--))/y)) {
+    if (source.acceptToken(/(?=\$[ \t]*[A-Za-z_]\w*[ \t]*(\+\+|--))/y)) {
       throw new UnsupportedError('++ and -- directly after $NAME; use parentheses');
     }
     const target = this.#primary();
@@ -144,13 +144,13 @@ export class ExpressionParser {
     const operator = source.token(/[-+*/%^]?=(?!=)/y)?.slice(0, -1);
     return operator === undefined
       ? target
-      : { kind: 'assignment', operator, target, value: this.expression() };
+      : { kind: 'assignment', operator, target, value: this.parseExpression() };
   }
 
   #primary(): Expression {
     const source = this.#source;
-    if (source.has(/\$/y)) return source.nested(() => this.#parseField());
-    if (source.has(/\(/y)) return { kind: 'group', items: this.enclosed(/\)/y) };
+    if (source.acceptToken(/\$/y)) return source.nested(() => this.#parseField());
+    if (source.acceptToken(/\(/y)) return { kind: 'group', items: this.parseListUntil(/\)/y) };
     if (source.sees(/0[xX\d]/y)) throw new UnsupportedError('octal and hexadecimal constants');
     const number = source.token(/(\d+\.?\d*|\.\d+)(e[-+]?\d{1,2})?(?![\w.])/iy);
     if (number !== undefined) return { kind: 'constant', value: Number(number) };
@@ -166,20 +166,20 @@ export class ExpressionParser {
     if (isFunctionName(word)) return this.#parseCall(word);
     const name = source.readName();
     if (source.sees(/\(/y)) throw new UnsupportedError(`the function ${name}`);
-    if (!source.has(/\[/y)) return { kind: 'variable', name };
-    return { kind: 'element', array: name, subscripts: this.enclosed(/\]/y) };
+    if (!source.acceptToken(/\[/y)) return { kind: 'variable', name };
+    return { kind: 'element', array: name, subscripts: this.parseListUntil(/\]/y) };
   }
 
   #parseField(): Target {
-    return { kind: 'field', index: this.#source.has(/(?=\+\+|--)/y) ? this.#update() : this.#primary() };
+    return { kind: 'field', index: this.#source.acceptToken(/(?=\+\+|--)/y) ? this.#update() : this.#primary() };
   }
 
   #parseCall(name: FunctionName): Expression {
     const source = this.#source;
     source.position += name.length;
-    const args = source.has(/\( *\)/y) || !source.has(/\(/y) ? [] : this.enclosed(/\)/y);
-    const [least, greatest] = argumentCounts[name];
-    if (args.length < least || args.length > greatest) {
+    const args = source.acceptToken(/\( *\)/y) || !source.acceptToken(/\(/y) ? [] : this.parseListUntil(/\)/y);
+    const [least, argsMax] = argumentCounts[name];
+    if (args.length < least || args.length > argsMax) {
       throw new ProgramError(`wrong number of arguments for ${name}`, 2);
     }
     if (name === 'split' && args[1]?.kind !== 'variable') {

@@ -20,13 +20,13 @@ export function parseAwk(text: string): AwkProgram {
 
 class Parser {
   readonly #source: Source;
-  readonly #expressions: ExpressionParser;
+  readonly #expressionParser: ExpressionParser;
   #loopDepth = 0;
   #isInRule = false;
 
   constructor(text: string) {
     this.#source = new Source(text);
-    this.#expressions = new ExpressionParser(this.#source);
+    this.#expressionParser = new ExpressionParser(this.#source);
   }
 
   program(): AwkProgram {
@@ -46,9 +46,9 @@ class Parser {
 
   #rule(): Rule {
     const source = this.#source;
-    const pattern = source.has(/(?=\{)/y) ? undefined : this.#expressions.expression();
-    const endPattern = source.has(/,\s*/y) ? this.#expressions.expression() : undefined;
-    if (source.has(/(?=\{)/y)) return { pattern, endPattern, action: this.#parseBlock() };
+    const pattern = source.acceptToken(/(?=\{)/y) ? undefined : this.#expressionParser.parseExpression();
+    const endPattern = source.acceptToken(/,\s*/y) ? this.#expressionParser.parseExpression() : undefined;
+    if (source.acceptToken(/(?=\{)/y)) return { pattern, endPattern, action: this.#parseBlock() };
     source.expect(/(?=$|[;\n])/y);
     return { pattern, endPattern, action: printRecord };
   }
@@ -57,7 +57,7 @@ class Parser {
     const source = this.#source;
     const statements: Statement[] = [];
     source.expect(/\{/y);
-    for (source.skipNewlines(); !source.has(/\}/y); source.skipNewlines()) statements.push(this.#statement());
+    for (source.skipNewlines(); !source.acceptToken(/\}/y); source.skipNewlines()) statements.push(this.#statement());
     return { kind: 'block', statements };
   }
 
@@ -66,11 +66,11 @@ class Parser {
     const source = this.#source;
     return source.nested(() => {
       source.skipNewlines();
-      if (source.has(/;/y)) return emptyStatement;
-      if (source.has(/(?=\{)/y)) return this.#parseBlock();
-      if (source.has(/if\b/y)) return this.#if();
-      if (source.has(/for\b/y)) return this.#for();
-      if (source.has(/while\b/y)) {
+      if (source.acceptToken(/;/y)) return emptyStatement;
+      if (source.acceptToken(/(?=\{)/y)) return this.#parseBlock();
+      if (source.acceptToken(/if\b/y)) return this.#if();
+      if (source.acceptToken(/for\b/y)) return this.#parseFor();
+      if (source.acceptToken(/while\b/y)) {
         return { kind: 'while', condition: this.#parseCondition(), body: this.#loopBody(), step: emptyStatement };
       }
       const statement = this.#simpleStatement();
@@ -85,8 +85,8 @@ class Parser {
     switch (keyword) {
       case 'print':
       case 'printf': {
-        const args = source.has(/(?=$|[;}\n>|])/y) ? [] : this.#expressions.printArguments();
-        if (source.has(/>/y)) throw new UnsupportedError('output redirection');
+        const args = source.acceptToken(/(?=$|[;}\n>|])/y) ? [] : this.#expressionParser.printArguments();
+        if (source.acceptToken(/>/y)) throw new UnsupportedError('output redirection');
         if (args.length > 0) return { kind: keyword, args };
         if (keyword === 'printf') throw source.unexpected();
         return printRecord;
@@ -94,14 +94,14 @@ class Parser {
       case 'exit':
         return {
           kind: 'exit',
-          code: source.has(endOfStatement) ? undefined : this.#expressions.expression(),
+          code: source.acceptToken(endOfStatement) ? undefined : this.#expressionParser.parseExpression(),
         };
       case 'delete': {
         const array = source.readName();
         return {
           kind: 'delete',
           array,
-          subscripts: source.has(/\[/y) ? this.#expressions.enclosed(/\]/y) : [],
+          subscripts: source.acceptToken(/\[/y) ? this.#expressionParser.parseListUntil(/\]/y) : [],
         };
       }
       case 'next':
@@ -112,13 +112,13 @@ class Parser {
         if (this.#loopDepth === 0) throw new ProgramError(`${keyword} cannot be used outside of a loop`, 2);
         return { kind: keyword };
       default:
-        return { kind: 'expression', expression: this.#expressions.expression() };
+        return { kind: 'expression', expression: this.#expressionParser.parseExpression() };
     }
   }
 
   #parseCondition(): Expression {
     this.#source.expect(/\(/y);
-    const condition = this.#expressions.expression();
+    const condition = this.#expressionParser.parseExpression();
     this.#source.expect(/\)/y);
     return condition;
   }
@@ -132,14 +132,14 @@ class Parser {
       kind: 'if',
       condition,
       body,
-      otherwise: source.has(/else\b/y) ? this.#statement() : emptyStatement,
+      otherwise: source.acceptToken(/else\b/y) ? this.#statement() : emptyStatement,
     };
   }
 
-  #for(): Statement {
+  #parseFor(): Statement {
     const source = this.#source;
     source.expect(/\(/y);
-    if (source.has(/(?=\w+ +in +\w+ *\))/y)) {
+    if (source.acceptToken(/(?=\w+ +in +\w+ *\))/y)) {
       const variable = source.readName();
       source.expect(/in/y);
       const array = source.readName();
@@ -147,8 +147,8 @@ class Parser {
       return { kind: 'forIn', variable, array, body: this.#loopBody() };
     }
     const parseClause = (terminator: RegExp): Expression => {
-      if (source.has(terminator)) return { kind: 'constant', value: 1 };
-      const expression = this.#expressions.expression();
+      if (source.acceptToken(terminator)) return { kind: 'constant', value: 1 };
+      const expression = this.#expressionParser.parseExpression();
       source.expect(terminator);
       return expression;
     };

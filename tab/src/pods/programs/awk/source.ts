@@ -28,7 +28,7 @@ export class Source extends Scanner {
   }
 
   /** Consumes the next token if it matches, and returns whether it did. */
-  has(pattern: RegExp): boolean {
+  acceptToken(pattern: RegExp): boolean {
     return this.token(pattern) !== undefined;
   }
 

@@ -27,7 +27,7 @@ export function toNumber(value: Value): number {
   if (typeof value === 'object') return value.number;
   if (typeof value !== 'string') return value ?? 0;
   if (/^\s*[-+]?0x[\da-f]/i.test(value)) throw new UnsupportedError(`the hexadecimal number ${value}`);
-  return finite(Number(numberPrefix.exec(value)?.[0] ?? 0));
+  return requireFinite(Number(numberPrefix.exec(value)?.[0] ?? 0));
 }
 
 export function toText(value: Value): string {
@@ -53,7 +53,7 @@ export function compare(left: Value, right: Value): number {
  * Rejects Infinity and NaN, because awk implementations handle them differently: some print `inf`, and others
  * exit.
  */
-export function finite(value: number): number {
+export function requireFinite(value: number): number {
   if (!Number.isFinite(value))
     throw new UnsupportedError('division by zero, and other infinite or undefined results');
   return value;

@@ -40,26 +40,26 @@ interface CertificateFields {
 }
 
 export function keyPem({ fields }: RsaKey): string {
-  const privateKey = der('octets', sequence(...fields.map(integer)));
+  const privateKey = encodeDer('octets', sequence(...fields.map(integer)));
   return pem('PRIVATE KEY', sequence(integer(0n), encodeAlgorithm(oids.rsa), privateKey));
 }
 
 export function createCertificatePem(key: RsaKey, { subject, hosts, validity }: CertificateFields): string {
   const name = sequence(...subject.split('/').filter(Boolean).map(encodeAttribute));
-  const hostNames = hosts.map((host) => der('dnsName', hexOf(host))).join('');
-  const altNamesExtension = hostNames && extension(oids.alternativeNames, hostNames);
+  const hostNames = hosts.map((host) => encodeDer('dnsName', hexOf(host))).join('');
+  const altNamesExtension = hostNames && encodeExtension(oids.alternativeNames, hostNames);
   const content = sequence(
-    der('version', integer(2n)),
+    encodeDer('version', integer(2n)),
     integer(BigInt.asUintN(64, key.modulus)),
     encodeAlgorithm(oids.rsaWithSha256),
     name,
     sequence(...validity.map(encodeTime)),
     name,
     sequence(encodeAlgorithm(oids.rsa), derBitString(sequence(integer(key.modulus), integer(publicExponent)))),
-    der('extensions', sequence(extension(oids.basicConstraints, trueValue), altNamesExtension)),
+    encodeDer('extensions', sequence(encodeExtension(oids.basicConstraints, trueValue), altNamesExtension)),
   );
   const digest = createHash('sha256').update(Buffer.from(content, 'hex')).digest('hex');
-  const signature = sign(key, sequence(encodeAlgorithm(oids.sha256), der('octets', digest)));
+  const signature = sign(key, sequence(encodeAlgorithm(oids.sha256), encodeDer('octets', digest)));
   return pem('CERTIFICATE', sequence(content, encodeAlgorithm(oids.rsaWithSha256), derBitString(signature)));
 }
 
@@ -68,15 +68,15 @@ function encodeAttribute(text: string): string {
   const oid = attributeOids.get(name);
   if (oid === undefined || !value)
     throw new ProgramError(`-subj takes /NAME=VALUE, with the names ${[...attributeOids.keys()].join(' ')}`);
-  return der('set', sequence(der('oid', oid), der(name === 'C' ? 'printable' : 'utf8', hexOf(value))));
+  return encodeDer('set', sequence(encodeDer('oid', oid), encodeDer(name === 'C' ? 'printable' : 'utf8', hexOf(value))));
 }
 
 function encodeTime(date: Date): string {
   const text = date.toISOString().replace(/[-:T]|\.\d+/g, '');
-  return date.getUTCFullYear() < 2050 ? der('shortTime', hexOf(text.slice(2))) : der('longTime', hexOf(text));
+  return date.getUTCFullYear() < 2050 ? encodeDer('shortTime', hexOf(text.slice(2))) : encodeDer('longTime', hexOf(text));
 }
 
-function der(tag: keyof typeof tags, content: string): string {
+function encodeDer(tag: keyof typeof tags, content: string): string {
   const length = hexBytesOf(content.length / 2);
   return `${tags[tag]}${content.length / 2 < 128 ? '' : hexBytesOf(128 + length.length / 2)}${length}${content}`;
 }
@@ -94,8 +94,8 @@ function pem(type: string, value: string): string {
 }
 
 const hexOf = (text: string) => Buffer.from(text).toString('hex');
-const sequence = (...values: string[]) => der('sequence', values.join(''));
-const integer = (value: bigint) => der('integer', hexBytesOf(value).replace(/^[89a-f]/, '00$&'));
-const derBitString = (value: string) => der('bits', `00${value}`);
-const encodeAlgorithm = (oid: string) => sequence(der('oid', oid), nullValue);
-const extension = (oid: string, items: string) => sequence(der('oid', oid), der('octets', sequence(items)));
+const sequence = (...values: string[]) => encodeDer('sequence', values.join(''));
+const integer = (value: bigint) => encodeDer('integer', hexBytesOf(value).replace(/^[89a-f]/, '00$&'));
+const derBitString = (value: string) => encodeDer('bits', `00${value}`);
+const encodeAlgorithm = (oid: string) => sequence(encodeDer('oid', oid), nullValue);
+const encodeExtension = (oid: string, items: string) => sequence(encodeDer('oid', oid), encodeDer('octets', sequence(items)));

@@ -23,9 +23,9 @@ export function generateKey(random: Random, bits: number): RsaKey {
 
 /** Signs with the padding of PKCS #1 v1.5. Both the DigestInfo and the signature are hexadecimal. */
 export function sign({ modulus, privateExponent }: RsaKey, digestInfo: string): string {
-  const digits = modulus.toString(16).length;
-  const padded = BigInt(`0x0001${`00${digestInfo}`.padStart(digits - 4, 'f')}`);
-  return modPow(padded, privateExponent, modulus).toString(16).padStart(digits, '0');
+  const hexLength = modulus.toString(16).length;
+  const padded = BigInt(`0x0001${`00${digestInfo}`.padStart(hexLength - 4, 'f')}`);
+  return modPow(padded, privateExponent, modulus).toString(16).padStart(hexLength, '0');
 }
 
 /**
@@ -33,8 +33,8 @@ export function sign({ modulus, privateExponent }: RsaKey, digestInfo: string): 
  * size.
  */
 function randomPrime(random: Random, bits: number): bigint {
-  const drawn = BigInt(`0x${Buffer.from(random.bytes(bits / 8)).toString('hex')}`);
-  for (let candidate = drawn | (3n << BigInt(bits - 2)) | 1n; ; candidate += 2n) {
+  const randomStart = BigInt(`0x${Buffer.from(random.bytes(bits / 8)).toString('hex')}`);
+  for (let candidate = randomStart | (3n << BigInt(bits - 2)) | 1n; ; candidate += 2n) {
     if (candidate % publicExponent === 1n || extendedGcd(factorial, candidate).divisor !== 1n) continue;
     if (modPow(2n, candidate - 1n, candidate) === 1n) return candidate;
   }

@@ -44,7 +44,7 @@ class Parser {
   #parseCommand(depth: number): Command {
     const scanner = this.#scanner;
     const startAddress = this.#parseAddress();
-    const endAddress = startAddress !== undefined && scanner.accept(/[ \t]*,[ \t]*/y) ? this.#endAddress() : undefined;
+    const endAddress = startAddress !== undefined && scanner.accept(/[ \t]*,[ \t]*/y) ? this.#parseEndAddress() : undefined;
     if (startAddress?.kind === 'line' && startAddress.number === 0 && endAddress?.kind !== 'match') {
       throw new ProgramError('invalid usage of line address 0');
     }
@@ -70,7 +70,7 @@ class Parser {
     return { kind: 'match', pattern: this.#compile(text, scanner.accept(/([ \t]*I)+/y)) };
   }
 
-  #endAddress(): EndAddress {
+  #parseEndAddress(): EndAddress {
     const offset = this.#scanner.take(/\+[ \t]*\d*/y);
     if (offset !== undefined) return { kind: 'offset', count: Number(offset.slice(1)) };
     const address = this.#parseAddress();
@@ -115,7 +115,7 @@ class Parser {
     if (scanner.sees(/$|\n|(?<=\\)\\/y))
       throw new UnsupportedError(`${letter} without a text, or with \\\\ before it`);
     const text = scanner.take(/(\\.?|[^\\\n])*/sy) ?? '';
-    return text.replace(/\\(.?)/gs, (_sequence, character: string) => escapedCharacter(character));
+    return text.replace(/\\(.?)/gs, (_sequence, character: string) => decodeEscape(character));
   }
 
   #substitution(): Substitution {
@@ -171,7 +171,7 @@ class Parser {
       if (token === delimiter) return parts;
       if (token === '&') parts.push(0);
       else if (/^\\\d/.test(token)) parts.push(Number(token.slice(1)));
-      else parts.push(token.startsWith('\\') ? escapedCharacter(token.slice(1)) : token);
+      else parts.push(token.startsWith('\\') ? decodeEscape(token.slice(1)) : token);
     }
   }
 
@@ -192,7 +192,7 @@ function checkReferences(replacement: Substitution['replacement'], pattern: Patt
   }
 }
 
-function escapedCharacter(character: string): string {
+function decodeEscape(character: string): string {
   if (character === '') throw new UnsupportedError('a trailing backslash');
   if (!/[\dA-Za-z]/.test(character)) return character;
   const control = 'nrt'.includes(character) ? controlCharacters.get(character) : undefined;

@@ -28,13 +28,13 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
   );
   for (const name of missingFiles) task.stderr(`sed: can't read ${name}: No such file or directory\n`);
   const fileNames = options.positionals.length === 0 ? ['-'] : options.positionals.filter((name) => !missingFiles.includes(name));
-  const edit = (inputs: readonly string[], write: (text: string) => void) =>
+  const runScript = (inputs: readonly string[], write: (text: string) => void) =>
     new Editor({ commands, lines: readLines(task, inputs), write, isQuiet: options.has('n') }).run();
   if (options.has('i')) {
     for (const name of fileNames) {
       const path = pathOf(task, name);
       let text = '';
-      const hasQuit = await edit([name], (piece) => {
+      const hasQuit = await runScript([name], (piece) => {
         text = checkLength(text + piece);
       });
       if (suffix !== undefined) files.write(path + suffix, files.read(path) ?? '');
@@ -42,7 +42,7 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
       if (hasQuit) break;
     }
   } else {
-    await edit(fileNames, task.stdout);
+    await runScript(fileNames, task.stdout);
   }
   return missingFiles.length > 0 ? missingFileCode : 0;
 }

@@ -2,7 +2,7 @@ import type { Task } from '../../system/contract.js';
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { pathOf, printLines, findProgram, readFile, runProgram } from '../../system/task.js';
-import { define, Jump, type ShellState } from '../state.js';
+import { setDefinition, Jump, type ShellState } from '../state.js';
 import type { Builtin } from './contract.js';
 import { jobControl } from './job-control.js';
 import { read } from './read.js';
@@ -50,7 +50,7 @@ const source: Builtin = (task, [name, ...extraArgs], shell) => {
 const alias: Builtin = (task, args, { state: { aliases } }) => {
   for (const word of args.length > 0 ? args : aliases.keys()) {
     const [name = '', ...value] = word.split('=');
-    if (value.length > 0) define(aliases, name, value.join('='));
+    if (value.length > 0) setDefinition(aliases, name, value.join('='));
     else if (aliases.has(name)) task.stdout(`alias ${name}='${aliases.get(name)}'\n`);
     else throw new ProgramError(`alias: ${name}: not found`);
   }
@@ -63,7 +63,7 @@ const unalias: Builtin = (_task, args, { state }) => {
 };
 
 /** Returns what `type` and `command -v` print about a name. */
-function describe(task: Task, state: ShellState, name: string): { long: string; short: string } | undefined {
+function describeCommand(task: Task, state: ShellState, name: string): { long: string; short: string } | undefined {
   const aliasText = state.aliases.get(name);
   if (aliasText !== undefined) return { long: `an alias for ${aliasText}`, short: `alias ${name}='${aliasText}'` };
   if (state.functions.has(name)) return { long: 'a shell function', short: name };
@@ -75,7 +75,7 @@ function describe(task: Task, state: ShellState, name: string): { long: string; 
 
 const type: Builtin = (task, args, { state }) => {
   for (const name of new Options(args, '').positionals) {
-    const description = describe(task, state, name);
+    const description = describeCommand(task, state, name);
     if (description === undefined) throw new ProgramError(`${name}: not found`);
     task.stdout(`${name} is ${description.long}\n`);
   }
@@ -87,7 +87,7 @@ const command: Builtin = (task, args, shell) => {
   const [name, ...commandArgs] = options.positionals;
   if (name === undefined) return 0;
   if (!options.has('v')) return builtins.get(name)?.(task, commandArgs, shell) ?? runProgram(task, options.positionals);
-  const lines = options.positionals.flatMap((word) => describe(task, shell.state, word)?.short ?? []);
+  const lines = options.positionals.flatMap((word) => describeCommand(task, shell.state, word)?.short ?? []);
   return lines.length > 0 ? printLines(task, lines) : 1;
 };
 
@@ -110,7 +110,7 @@ const cd: Builtin = (task, args) => {
   return printLines(task, folder === '-' ? [path] : []);
 };
 
-function exitBuiltin(kind: 'exit' | 'return'): Builtin {
+function createExitBuiltin(kind: 'exit' | 'return'): Builtin {
   return (_task, args, { state }) => {
     if (kind === 'return' && !state.canReturn) throw new UnsupportedError('return outside of a function');
     const code = args.length === 0 ? String(state.lastCode) : args.join(' ');
@@ -143,8 +143,8 @@ export const builtins: ReadonlyMap<string, Builtin> = new Map(
     command,
     exec,
     cd,
-    exit: exitBuiltin('exit'),
-    return: exitBuiltin('return'),
+    exit: createExitBuiltin('exit'),
+    return: createExitBuiltin('return'),
     break: loopControlBuiltin('break'),
     continue: loopControlBuiltin('continue'),
   }),

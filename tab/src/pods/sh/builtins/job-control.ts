@@ -16,8 +16,8 @@ const jobs: Builtin = (task, args, { state }) => {
 const wait: Builtin = (task, args, { state }) => {
   const { positionals } = new Options(args, '');
   return fork(task, 'wait', async () => {
-    if (positionals.length === 0) return Promise.all(state.jobs.runningJobs.map(({ ended }) => ended)).then(() => 0);
-    const exitCodes = await Promise.all(positionals.map((jobSpec) => state.jobs.exitCode(jobSpec)));
+    if (positionals.length === 0) return Promise.all(state.jobs.runningJobs.map(({ exited }) => exited)).then(() => 0);
+    const exitCodes = await Promise.all(positionals.map((jobSpec) => state.jobs.waitFor(jobSpec)));
     return exitCodes.at(-1) ?? notFoundCode;
   });
 };
@@ -25,7 +25,7 @@ const wait: Builtin = (task, args, { state }) => {
 const fg: Builtin = (task, [jobSpec = '%%'], { state }) => {
   const job = state.jobs.find(jobSpec);
   if (job === undefined) throw new ProgramError('fg: no such job');
-  return job.ended.finally(onAbort(task.signal, () => job.killer.abort()));
+  return job.exited.finally(onAbort(task.signal, () => job.killer.abort()));
 };
 
 const kill: Builtin = async (task, args, { state }) => {
@@ -36,7 +36,7 @@ const kill: Builtin = async (task, args, { state }) => {
     const job = state.jobs.find(jobSpec);
     if (job === undefined) throw new ProgramError(`kill: ${jobSpec}: no such job`);
     job.killer.abort();
-    await job.ended;
+    await job.exited;
   }
   return 0;
 };
@@ -48,7 +48,7 @@ const pkill: Builtin = async (task, args, { state }) => {
   if (task.system.container && mainProcess?.title?.startsWith(name)) return runProgram(task, ['kill', '1']);
   const matching = state.jobs.runningJobs.filter(({ commandLine }) => commandLine.includes(name));
   for (const { killer } of matching) killer.abort();
-  await Promise.all(matching.map(({ ended }) => ended));
+  await Promise.all(matching.map(({ exited }) => exited));
   return matching.length > 0 ? 0 : 1;
 };
 
@@ -57,8 +57,8 @@ const pkill: Builtin = async (task, args, { state }) => {
  * simulated container.
  */
 const trap: Builtin = (task, [script = '', ...signals], shell) => {
-  const event = signals.find((name) => /^(0|EXIT|ERR|DEBUG|RETURN)$/i.test(name));
-  if (event !== undefined) throw new UnsupportedError(`trap on ${event}`);
+  const pseudoSignal = signals.find((name) => /^(0|EXIT|ERR|DEBUG|RETURN)$/i.test(name));
+  if (pseudoSignal !== undefined) throw new UnsupportedError(`trap on ${pseudoSignal}`);
   if (script.startsWith('-')) throw new UnsupportedError(`trap ${script}`);
   if (!signals.some((name) => /^((SIG)?TERM|15)$/.test(name)))
     throw new UnsupportedError('trap without TERM');

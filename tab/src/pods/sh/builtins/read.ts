@@ -3,7 +3,7 @@ import { checkLength, ProgramError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { unlessKilled } from '../../system/task.js';
 import { defaultSeparators, joinPieces, type Piece, splitFields } from '../fields.js';
-import { define } from '../state.js';
+import { setDefinition } from '../state.js';
 import type { Builtin } from './contract.js';
 
 /** The `read` builtin of the simulated shell: reads a line from stdin and splits it into variables. */
@@ -14,7 +14,7 @@ export const read: Builtin = async (task, args) => {
   if (invalid !== undefined) throw new ProgramError(`read: '${invalid}' is not a valid variable name`);
   if (options.has('p')) task.stderr(options.text('p') ?? '');
   const { pieces, isComplete } = await unlessKilled(task.signal, readLine(task, options.has('r')));
-  if (variableNames.length === 0) define(task.env, 'REPLY', joinPieces(pieces));
+  if (variableNames.length === 0) setDefinition(task.env, 'REPLY', joinPieces(pieces));
   const separators = task.env.get('IFS') ?? defaultSeparators;
   const fields = splitFields(pieces, separators);
   for (const [index, name] of variableNames.entries()) {
@@ -23,7 +23,7 @@ export const read: Builtin = async (task, args) => {
     const value = takesRest
       ? trimEnd(joinPieces(pieces).slice(field.start), separators)
       : joinPieces(field?.pieces ?? []);
-    define(task.env, name, value);
+    setDefinition(task.env, name, value);
   }
   return isComplete ? 0 : 1;
 };

@@ -2,11 +2,11 @@
 
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
-import { assignVariable, define, takeOptions } from '../state.js';
+import { assignVariable, setDefinition, takeOptions } from '../state.js';
 import type { Builtin } from './contract.js';
 
 /** Returns the variable name in an argument of `export` or `local`. */
-function declaredName(builtin: string, argument: string): string {
+function requireValidName(builtin: string, argument: string): string {
   const [name = ''] = argument.split('=');
   if (/^[-+]|[+\]]$/.test(name)) throw new UnsupportedError(`${builtin} ${argument}`);
   if (!/^[A-Za-z_]\w*$/.test(name))
@@ -17,19 +17,19 @@ function declaredName(builtin: string, argument: string): string {
 const exportVariables: Builtin = (task, args) => {
   if (args.length === 0) throw new UnsupportedError('export without arguments; use env');
   for (const argument of args) {
-    declaredName('export', argument);
+    requireValidName('export', argument);
     assignVariable(task, argument);
   }
   return 0;
 };
 
-const local: Builtin = (task, args, { state: { hidden } }) => {
-  if (hidden === undefined) throw new ProgramError('local: can only be used in a function');
+const local: Builtin = (task, args, { state: { shadowedVariables } }) => {
+  if (shadowedVariables === undefined) throw new ProgramError('local: can only be used in a function');
   if (args.length === 0) throw new UnsupportedError('local without arguments');
   for (const argument of args) {
-    const name = declaredName('local', argument);
-    if (!hidden.has(name)) {
-      define(hidden, name, task.env.get(name));
+    const name = requireValidName('local', argument);
+    if (!shadowedVariables.has(name)) {
+      setDefinition(shadowedVariables, name, task.env.get(name));
       task.env.delete(name);
     }
     assignVariable(task, argument);
@@ -51,8 +51,8 @@ const unset: Builtin = ({ env }, args, { state }) => {
 const set: Builtin = (_task, args, { state }) => {
   if (args.length === 0) throw new UnsupportedError('set without arguments; use env');
   const words = [...args];
-  const hasDashes = takeOptions(words, state.options) === '-';
-  if (hasDashes || words.length > 0) state.args = [...state.args.slice(0, 1), ...words];
+  const hasDoubleDash = takeOptions(words, state.options) === '-';
+  if (hasDoubleDash || words.length > 0) state.args = [...state.args.slice(0, 1), ...words];
   return 0;
 };
 

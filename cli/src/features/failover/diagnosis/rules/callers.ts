@@ -20,14 +20,14 @@ import {
 const hangMsMin = 20_000;
 const persistentMsMin = 8_000;
 
-export function hungClient(row: Row): Finding[] {
+export function detectHungClient(row: Row): Finding[] {
   return row.symptoms
     .filter(({ fromMs, toMs }) => toMs - fromMs >= hangMsMin)
     .map((hang) => ({
       id: 'no-timeout',
       // Not certain, because the client may have been retrying without logging it.
       certainty: 'likely',
-      explains: [hang],
+      explainedSymptoms: [hang],
       evidence: `One operation was pending for ${humanDuration(hang.toMs - hang.fromMs)} without a result.`,
       advice: 'Give each request a timeout of a few seconds, and retry on a new connection.',
     }));
@@ -39,10 +39,10 @@ export function persistentErrors(row: Row, workload: WorkloadRecord): Finding[] 
     pods.some((pod) => isAvailable(row, pod, timeMs)) &&
     !pods.some((pod) => isUnresponsive(row, pod, timeMs) && stateAt(pod.changes, timeMs)?.isReady);
   return periodsWhere(row, pods, isRoutable).flatMap((routable): Finding[] => {
-    const explains = symptomsIn(row, routable);
+    const explainedSymptoms = symptomsIn(row, routable);
     const period = {
-      fromMs: Math.max(routable.fromMs, explains[0]?.fromMs ?? 0),
-      toMs: explains.at(-1)?.toMs ?? 0,
+      fromMs: Math.max(routable.fromMs, explainedSymptoms[0]?.fromMs ?? 0),
+      toMs: explainedSymptoms.at(-1)?.toMs ?? 0,
     };
     const fault = faultAt(row, period.fromMs);
     const isAffected = pods.some((pod) => (fault?.pods ? isHit(fault, pod) : pod.changes.length > 1));
@@ -53,7 +53,7 @@ export function persistentErrors(row: Row, workload: WorkloadRecord): Finding[] 
     )
       return [];
     const evidence = `Operations still failed ${humanDuration(period.toMs - (fault?.fromMs ?? row.startMs))} after the fault began, although ${workload.name} had a ready pod.`;
-    const baseFinding = { certainty: 'likely', workload, explains } as const;
+    const baseFinding = { certainty: 'likely', workload, explainedSymptoms } as const;
     const callerKeys = servicesOf(row, workload).flatMap(({ callers }) => callers);
     const callers = row.pods.filter((pod) => callerKeys.includes(pod.key) && !pods.includes(pod));
     const logged = [...callers, ...pods].map((pod) => loggedError(pod, period)).find(Boolean) ?? '';
@@ -77,7 +77,7 @@ export function detectApiDependency(row: Row): Finding[] {
     .map((fault) => ({
       id: 'needs-api',
       certainty: 'likely',
-      explains: symptomsIn(row, { ...fault, toMs: row.result.toMs }),
+      explainedSymptoms: symptomsIn(row, { ...fault, toMs: row.result.toMs }),
       evidence: `Operations failed while only the apiservers were stopped.${row.pods.map((pod) => loggedError(pod, fault)).find(Boolean) ?? ''}`,
       advice: 'Keep serving from cached data while the API is unavailable.',
     }));

@@ -22,7 +22,7 @@ import {
 
 const probeKill = /^Killing: Container (\S+) failed (liveness|startup) probe/;
 /** Exit codes after SIGKILL and after a node's restart, which the faults themselves cause. */
-const faultCodes = [137, 255];
+const faultExitCodes = [137, 255];
 /** Exit codes after a handled SIGTERM, SIGKILL, and an unhandled SIGTERM. */
 const signalCodes = [0, 137, 143];
 const stuckMsMin = 15_000;
@@ -45,7 +45,7 @@ function startOf({ changes }: PodRecord, name: string, timeMs: number): number {
   return startChange?.timeMs ?? timeMs;
 }
 
-export function exitingContainer(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectExitingContainer(row: Row, workload: WorkloadRecord): Finding[] {
   return podsOf(row, workload).flatMap((pod): Finding[] => {
     if (probeKillOf(row, workload, pod) !== undefined) return [];
     const initialContainers = stateAt(pod.changes, row.startMs)?.containers ?? [];
@@ -57,7 +57,7 @@ export function exitingContainer(row: Row, workload: WorkloadRecord): Finding[] 
           return count > 0 && lastExit ? { timeMs, name, count, ...lastExit } : [];
         }),
       )
-      .filter(({ code, reason }) => reason === 'OOMKilled' || !faultCodes.includes(code))
+      .filter(({ code, reason }) => reason === 'OOMKilled' || !faultExitCodes.includes(code))
       // An init container that exits with 0 has done its job.
       .filter(({ code, name }) => code !== 0 || workload.spec.containers.some((item) => item.name === name));
     const [firstExit, lastExitEvent] = [exits[0], exits.at(-1)];
@@ -81,7 +81,7 @@ export function exitingContainer(row: Row, workload: WorkloadRecord): Finding[] 
         id: isOom ? 'out-of-memory' : 'crash-loop',
         certainty: isDecisive || (fault?.kind === 'api' && isOnlyOutage) ? 'observed' : 'likely',
         workload,
-        explains: isOnlyOutage || isHit(fault, pod) ? symptoms : undefined,
+        explainedSymptoms: isOnlyOutage || isHit(fault, pod) ? symptoms : undefined,
         evidence: `Container ${lastExitEvent.name} of ${nameOf(pod)} ${isOom ? 'was OOMKilled' : `exited with code ${lastExitEvent.code}`} (restarts: ${lastExitEvent.count}).${loggedError(pod, { fromMs: row.startMs, toMs: Number.POSITIVE_INFINITY })}`,
         advice: isOom ? 'Raise its memory limit, or reduce its memory use.' : advice,
       },
@@ -155,7 +155,7 @@ function killedAtStartup(
     // Not certain, because the container might not have started even with more time.
     certainty: 'likely',
     workload,
-    explains: symptomsSince(row, startedMs),
+    explainedSymptoms: symptomsSince(row, startedMs),
     evidence: `${nameOf(pod)} was restarted ${humanDuration(event.timeMs - startedMs)} after its start. It has a ${startupProbe ? 'startup probe' : 'liveness probe, but no startup probe'}.`,
     advice: 'Use a startup probe that allows for the slowest start.',
     changes: [containerChange(workload, container, { startupProbe: probe })],
@@ -169,7 +169,7 @@ function killedAtStartup(
 function killedWithoutApi(row: Row, workload: WorkloadRecord, kill: ProbeKill): Finding[] {
   return killedBystander(row, workload, kill).map((finding) => ({
     ...finding,
-    explains: symptomsSince(row, faultAt(row, kill.event.timeMs)?.fromMs ?? row.startMs),
+    explainedSymptoms: symptomsSince(row, faultAt(row, kill.event.timeMs)?.fromMs ?? row.startMs),
     evidence: `While only the apiservers were stopped, ${nameOf(kill.pod)} was restarted. Its liveness probe is ${describeProbe(kill.container.livenessProbe)}.`,
   }));
 }
@@ -191,11 +191,11 @@ function killedBystander(
   const killed = bystanders.filter((item) => probeKillOf(row, workload, item));
   const isConfirmed = !killed.some((item) => probeKillOf(row, workload, item)?.isInferred);
   if (!isRejected && row.overload !== undefined && killed.length < bystanders.length) return [];
-  const firstMs = Math.min(
+  const firstKillAtMs = Math.min(
     event.timeMs,
     ...killed.flatMap((item) => eventsOf(row, item, probeKill)[0]?.timeMs ?? []),
   );
-  const wasServing = (successRate(row, { fromMs: firstMs - 3_000, toMs: firstMs - 500 }) ?? 0) >= 0.9;
+  const wasServing = (successRate(row, { fromMs: firstKillAtMs - 3_000, toMs: firstKillAtMs - 500 }) ?? 0) >= 0.9;
   const probe = replaceHandler(livenessProbe, { tcpSocket: { port } });
   return [
     {
@@ -203,7 +203,7 @@ function killedBystander(
       // If a peer failed, the probe may also have failed under the additional load.
       certainty: isConfirmed && isRejected && killed.length >= workload.replicas ? 'observed' : 'likely',
       workload,
-      explains: wasServing ? symptomsSince(row, firstMs) : undefined,
+      explainedSymptoms: wasServing ? symptomsSince(row, firstKillAtMs) : undefined,
       evidence: `The fault (${fault.text}) did not hit ${nameOf(pod)}, but it was restarted after ${humanDuration(event.timeMs - fault.fromMs)}. Its liveness probe is ${describeProbe(livenessProbe)}.${wasServing ? ' Requests had succeeded until the first restart.' : ''}`,
       advice: 'Let the liveness probe check only the process itself. A restart cannot repair a dependency.',
       changes: port === undefined ? [] : [containerChange(workload, container, { livenessProbe: probe })],
@@ -236,7 +236,7 @@ export function stuckContainer(row: Row, workload: WorkloadRecord): Finding[] {
         id: 'stuck-after-restart',
         certainty: isClosed ? 'observed' : 'likely',
         workload,
-        explains: lastChange?.isReady || workload.replicas === 1 ? symptomsSince(row, period.fromMs) : undefined,
+        explainedSymptoms: lastChange?.isReady || workload.replicas === 1 ? symptomsSince(row, period.fromMs) : undefined,
         evidence: `${humanDuration(period.toMs - period.fromMs)} after its start, ${nameOf(pod)} ${isClosed ? `did not listen on port ${port}` : 'was not ready'}.${loggedError(pod, period)}`,
         advice: `Check in its log what the program waits for. ${probe?.advice ?? ''}`.trim(),
         changes: probe?.changes,

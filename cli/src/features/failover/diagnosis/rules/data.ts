@@ -36,8 +36,8 @@ export function lostWrites(row: Row): Finding[] {
   const lastLostWrite = lost.at(-1);
   const fault = lastLostWrite && faultAfter(lastLostWrite);
   if (fault === undefined) return [];
-  const earlier = writes.filter(({ timeMs }) => timeMs < fault.fromMs);
-  const isTotal = earlier.every(({ isLost }) => isLost);
+  const writesBeforeFault = writes.filter(({ timeMs }) => timeMs < fault.fromMs);
+  const isTotal = writesBeforeFault.every(({ isLost }) => isLost);
   const agesMs = lost
     .map((write) => ((isTotal ? fault : faultAfter(write))?.fromMs ?? 0) - write.timeMs)
     .sort((a, b) => b - a);

@@ -87,7 +87,7 @@ export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[]
         id: 'readiness-checks-dependency',
         certainty: isRejected && (probe.failureThreshold ?? 3) > 1 ? 'observed' : 'likely',
         workload,
-        explains: symptomsOf(row, outage),
+        explainedSymptoms: symptomsOf(row, outage),
         evidence: `${outage.summary} The readiness probe (${describeProbe(probe)}) failed in pods that the fault (${fault.text}) did not hit, while requests still succeeded.`,
         advice: 'Let the readiness probe check only what the pod needs to handle requests.',
         changes: setReadinessProbe(row, workload, knownRequest(row, workload, 'probe')),
@@ -100,14 +100,14 @@ export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[]
 export function totalOutage(row: Row, workload: WorkloadRecord): Finding[] {
   return outagesIn(row, workload)
     .filter((outage) => successRateDuring(row, outage) <= 0.2)
-    .flatMap((outage) => findingsOf(row, outage, isInUse(row, workload) ? 'observed' : 'likely'));
+    .flatMap((outage) => explainOutage(row, outage, isInUse(row, workload) ? 'observed' : 'likely'));
 }
 
 /** Explains the other outages: some operations do not need the workload, or the outage was very short. */
 export function partialOutage(row: Row, workload: WorkloadRecord): Finding[] {
   return outagesIn(row, workload)
     .filter((outage) => (successRate(row, outage) ?? 0) < 0.95)
-    .flatMap((outage) => findingsOf(row, outage, 'likely'));
+    .flatMap((outage) => explainOutage(row, outage, 'likely'));
 }
 
 /** The success rate while not even a terminating pod could respond, or 1 if there was no such time. */
@@ -117,20 +117,20 @@ function successRateDuring(row: Row, outage: Outage): number {
     .filter((period) => overlaps(period, outage))
     .map(({ fromMs, toMs }) => {
       // If requests worked without the workload at first, something else made them fail later.
-      const early = {
+      const earlyPeriod = {
         fromMs: fromMs + propagationMs,
         toMs: Math.min(toMs - marginMs, fromMs + 2 * propagationMs),
       };
-      return Math.max(successRate(row, early) ?? 0, successRate(row, { fromMs, toMs: toMs - marginMs }) ?? 0);
+      return Math.max(successRate(row, earlyPeriod) ?? 0, successRate(row, { fromMs, toMs: toMs - marginMs }) ?? 0);
     });
   return Math.min(1, ...rates);
 }
 
-function findingsOf(row: Row, outage: Outage, certainty: Finding['certainty']): Finding[] {
+function explainOutage(row: Row, outage: Outage, certainty: Finding['certainty']): Finding[] {
   const { workload } = outage;
   if (servicesOf(row, workload).length === 0 && outage.fault.node && !isInUse(row, workload)) return [];
-  const explains = symptomsOf(row, outage);
-  return reasonsOf(row, outage).map((reason) => ({ ...reason, certainty, workload, explains }));
+  const explainedSymptoms = symptomsOf(row, outage);
+  return reasonsOf(row, outage).map((reason) => ({ ...reason, certainty, workload, explainedSymptoms }));
 }
 
 function reasonsOf(row: Row, outage: Outage): Reason[] {
@@ -149,8 +149,8 @@ function reasonsOf(row: Row, outage: Outage): Reason[] {
     const evidence = `${summary} The fault hit its only replica, ${nameOf(pod)}.`;
     return [{ id: 'single-replica', evidence, ...addReplica(row, workload) }];
   }
-  const hasFailed = row.nodes.some(({ node, isReady }) => node === pod.node && !isReady);
-  if (pods.length < workload.replicas || (fault.node === undefined && !hasFailed)) return [];
+  const hasNodeFailed = row.nodes.some(({ node, isReady }) => node === pod.node && !isReady);
+  if (pods.length < workload.replicas || (fault.node === undefined && !hasNodeFailed)) return [];
   return [
     ...(row.result.name === 'drain' ? [budgetReason(row, outage)] : []),
     ...placementReasons(row, outage),
@@ -192,11 +192,11 @@ function rolloutReasons(row: Row, { workload, summary }: Outage): Reason[] {
 
 function budgetReason(row: Row, { workload, summary }: Outage): Reason {
   const [budget] = budgetsOf(row, workload);
-  const evicted = `${summary} The drain evicted all replicas before a replacement was ready.`;
+  const evictionText = `${summary} The drain evicted all replicas before a replacement was ready.`;
   if (budget !== undefined)
     return {
       id: 'no-disruption-budget',
-      evidence: `${evicted} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}.`,
+      evidence: `${evictionText} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}.`,
       advice: 'Set maxUnavailable: 1 in the budget.',
       changes: [specChange(budget, { minAvailable: null, maxUnavailable: 1 })],
     };
@@ -209,7 +209,7 @@ function budgetReason(row: Row, { workload, summary }: Outage): Reason {
   const target = { kind: 'PodDisruptionBudget', namespace: workload.namespace, name };
   return {
     id: 'no-disruption-budget',
-    evidence: `${evicted} No PodDisruptionBudget selects them${unused ? `; the selector of ${unused.name} matches no workload` : ''}.`,
+    evidence: `${evictionText} No PodDisruptionBudget selects them${unused ? `; the selector of ${unused.name} matches no workload` : ''}.`,
     advice: 'Add a PodDisruptionBudget with maxUnavailable: 1 that selects these pods.',
     changes: [{ target, spec: { maxUnavailable: 1, selector: workload.selector }, isNew: true }],
   };

@@ -19,19 +19,19 @@ export function overloadedMachine(row: Row): Finding[] {
   const { symptoms, result } = row;
   const overloadReport = row.overload ?? result.incidents.find(({ origin }) => origin === 'overload')?.title;
   // If the errors stop when a fault is healed, the fault caused them rather than overload.
-  const followsFault = result.faults.some(
+  const coincidesWithFault = result.faults.some(
     (fault) =>
       fault.healedMs !== undefined &&
       symptoms.every((symptom) => overlaps(symptom, { ...fault, toMs: fault.toMs + healthyMs })) &&
       (successRate(row, fault) ?? 0) < 0.6 &&
       (successRate(row, { fromMs: fault.toMs + healthyMs, toMs: result.toMs }) ?? 0) > 0.9,
   );
-  if (overloadReport === undefined || followsFault || !areMostlyTimeouts(symptoms)) return [];
+  if (overloadReport === undefined || coincidesWithFault || !areMostlyTimeouts(symptoms)) return [];
   return [
     {
       id: 'overload',
       certainty: 'likely',
-      explains: symptoms,
+      explainedSymptoms: symptoms,
       evidence: `Most of these operations were only too slow, and kubelab reported: ${overloadReport}.`,
       advice: 'Rerun the row on a machine with idle CPUs before you change the application.',
     },
@@ -42,8 +42,8 @@ export function overloadedMachine(row: Row): Finding[] {
 export function unlessOverloaded(rule: (row: Row) => Finding[]): (row: Row) => Finding[] {
   return (row) =>
     rule(row).filter(
-      ({ certainty, explains = [] }) =>
-        certainty === 'observed' || overloadedMachine({ ...row, symptoms: explains }).length === 0,
+      ({ certainty, explainedSymptoms = [] }) =>
+        certainty === 'observed' || overloadedMachine({ ...row, symptoms: explainedSymptoms }).length === 0,
     );
 }
 
@@ -54,7 +54,7 @@ export function unlessOverloaded(rule: (row: Row) => Finding[]): (row: Row) => F
 export function downgradeTimeoutFindings(findings: readonly Finding[]): readonly Finding[] {
   if (!findings.some(({ id }) => id === 'overload')) return findings;
   return findings.map((finding) =>
-    finding.certainty === 'observed' && areMostlyTimeouts(finding.explains ?? [])
+    finding.certainty === 'observed' && areMostlyTimeouts(finding.explainedSymptoms ?? [])
       ? { ...finding, certainty: 'likely' }
       : finding,
   );

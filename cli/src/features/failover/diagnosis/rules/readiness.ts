@@ -48,7 +48,7 @@ export function unreadyEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
           id: 'publishes-not-ready',
           certainty: service.isHeadless ? 'likely' : 'observed',
           workload,
-          explains: symptomsIn(row, { fromMs: fromMs - propagationMs, toMs: toMs + propagationMs }),
+          explainedSymptoms: symptomsIn(row, { fromMs: fromMs - propagationMs, toMs: toMs + propagationMs }),
           evidence: `Service ${nameOf(service)} has publishNotReadyAddresses, and kept ${nameOf(pod)} as an endpoint for ${humanDuration(toMs - fromMs)} while it was not ready.`,
           advice: 'Use publishNotReadyAddresses only in a separate Service for peer discovery.',
           changes: service.isHeadless
@@ -65,7 +65,7 @@ export function unreadyEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
   );
 }
 
-export function frozenEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectFrozenEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
   const services = servicesOf(row, workload);
   return podsOf(row, workload).flatMap((pod) => {
     const getsRequests = (timeMs: number): boolean =>
@@ -85,7 +85,7 @@ export function frozenEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
           ...defect,
           certainty: isBalanced ? 'observed' : 'likely',
           workload,
-          explains: symptomsIn(row, { ...period, toMs: period.toMs + propagationMs }),
+          explainedSymptoms: symptomsIn(row, { ...period, toMs: period.toMs + propagationMs }),
           evidence: `${nameOf(pod)} stayed a ready endpoint for ${humanDuration(period.toMs - period.fromMs)} while it was frozen. ${defect.evidence}`,
         },
       ];
@@ -107,8 +107,8 @@ function probeDefect(
   }
   const { periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3 } = probe;
   const detectionSeconds = Math.max(periodSeconds, timeoutSeconds) * failureThreshold;
-  const hasFailed = eventsOf(row, pod, /Readiness probe/).some(({ timeMs }) => timeMs > row.startMs);
-  if (probe.tcpSocket || (probe.exec && !hasFailed && frozenMs > detectionSeconds * 1_000))
+  const hasProbeFailed = eventsOf(row, pod, /Readiness probe/).some(({ timeMs }) => timeMs > row.startMs);
+  if (probe.tcpSocket || (probe.exec && !hasProbeFailed && frozenMs > detectionSeconds * 1_000))
     return {
       id: 'probe-misses-hang',
       evidence: `Its readiness probe (${describeProbe(probe)}) needs no response from the server.`,
@@ -156,7 +156,7 @@ export function prematureEndpoint(row: Row, workload: WorkloadRecord): Finding[]
         ? `${nameOf(pod)} became ready at least ${humanDuration(closedMs)} before it listened on port ${port}.`
         : `The errors came in the ${humanDuration(period.toMs - readyMs)} after ${nameOf(pod)} became ready.${logged}`;
       const certainty = isLate && isInUse(row, workload) ? 'observed' : 'likely';
-      const baseFinding = { certainty, workload, explains: errorBurst } as const;
+      const baseFinding = { certainty, workload, explainedSymptoms: errorBurst } as const;
       if (probe === undefined) {
         const evidence = `${observation} Container ${container.name} has no readiness probe.`;
         return [{ ...baseFinding, id: 'no-readiness-probe', evidence, ...addReadinessProbe(row, workload) }];

@@ -15,8 +15,8 @@ const marginMs = 300;
 
 interface Shutdown {
   readonly pod: PodRecord;
-  readonly deletedMs: number;
-  readonly exitedMs: number;
+  readonly deletedAtMs: number;
+  readonly exitedAtMs: number;
   readonly wasKilled: boolean;
   readonly hasHookFailed: boolean;
   /** The time from the deletion to SIGTERM, or 0 if it is unknown. */
@@ -27,69 +27,69 @@ function shutdownsOf(row: Row, workload: WorkloadRecord): Shutdown[] {
   const { container } = serverOf(row, workload);
   if (servicesOf(row, workload).length === 0 && !isInUse(row, workload)) return [];
   return podsOf(row, workload).flatMap((pod) => {
-    const deletedMs = pod.changes.find(({ isTerminating }) => isTerminating)?.timeMs ?? pod.removedMs ?? 0;
-    if (deletedMs < row.startMs || !canServe(row, pod, deletedMs - 1)) return [];
+    const deletedAtMs = pod.changes.find(({ isTerminating }) => isTerminating)?.timeMs ?? pod.removedMs ?? 0;
+    if (deletedAtMs < row.startMs || !canServe(row, pod, deletedAtMs - 1)) return [];
     const exit = pod.changes
       .flatMap(({ timeMs, containers }) => containers.map((item) => ({ timeMs, ...item })))
       .find(
-        ({ timeMs, name, state }) => timeMs >= deletedMs && name === container.name && state === 'Terminated',
+        ({ timeMs, name, state }) => timeMs >= deletedAtMs && name === container.name && state === 'Terminated',
       );
     const graceMs = graceSeconds(workload) * 1_000;
-    const exitedMs = exit?.timeMs ?? pod.removedMs ?? row.result.toMs;
+    const exitedAtMs = exit?.timeMs ?? pod.removedMs ?? row.result.toMs;
     const hasHookFailed = eventsOf(row, pod, /^FailedPreStopHook/).some(
       // Counts only early failures, because a hook that is cut off by the grace period also reports a
       // failure.
-      ({ timeMs }) => timeMs < deletedMs + Math.min(propagationMs, graceMs - marginMs),
+      ({ timeMs }) => timeMs < deletedAtMs + Math.min(propagationMs, graceMs - marginMs),
     );
     const hookMs = hasHookFailed ? 0 : (preStopSeconds(container) ?? 0) * 1_000;
-    const isOverdue = exitedMs - deletedMs >= graceMs - statusDelayMs;
+    const isOverdue = exitedAtMs - deletedAtMs >= graceMs - statusDelayMs;
     const wasKilled = isOverdue && (exit?.lastExit?.code === 137 || hookMs > graceMs || graceMs === 0);
-    return { pod, deletedMs, exitedMs, wasKilled, hasHookFailed, delayMs: Math.min(hookMs, graceMs) };
+    return { pod, deletedAtMs, exitedAtMs, wasKilled, hasHookFailed, delayMs: Math.min(hookMs, graceMs) };
   });
 }
 
 export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
   const { container } = serverOf(row, workload);
   return shutdownsOf(row, workload).map((shutdown): Finding => {
-    const { pod, deletedMs, exitedMs, delayMs, wasKilled, hasHookFailed } = shutdown;
+    const { pod, deletedAtMs, exitedAtMs, delayMs, wasKilled, hasHookFailed } = shutdown;
     // Selects errors that began before the endpoint removal had propagated. Later requests reach the pod only
     // over existing connections.
     const routed = row.symptoms.filter(
-      ({ fromMs, toMs }) => fromMs <= deletedMs + propagationMs && toMs >= deletedMs + delayMs - marginMs,
+      ({ fromMs, toMs }) => fromMs <= deletedAtMs + propagationMs && toMs >= deletedAtMs + delayMs - marginMs,
     );
-    const interrupted = routed.filter(({ toMs }) => toMs >= exitedMs - statusDelayMs);
-    const isRejected = ({ fromMs, result }: Attempt): boolean => fromMs >= deletedMs || result === 'refused';
-    const lifetime = humanDuration(exitedMs - deletedMs);
+    const interrupted = routed.filter(({ toMs }) => toMs >= exitedAtMs - statusDelayMs);
+    const isRejected = ({ fromMs, result }: Attempt): boolean => fromMs >= deletedAtMs || result === 'refused';
+    const lifetime = humanDuration(exitedAtMs - deletedAtMs);
     const certainty = isInUse(row, workload) ? 'observed' : 'likely';
     const baseFinding = { certainty, workload, ...delayShutdown(row, workload, hasHookFailed) } as const;
     if (wasKilled && interrupted.length > 0) {
       const evidence = `${nameOf(pod)} was stopped with requests in progress when its grace period of ${graceSeconds(workload)} s ended.`;
-      return { ...baseFinding, id: 'grace-period-too-short', explains: interrupted, evidence };
+      return { ...baseFinding, id: 'grace-period-too-short', explainedSymptoms: interrupted, evidence };
     }
-    const isQuick = exitedMs - deletedMs <= propagationMs;
+    const isQuick = exitedAtMs - deletedAtMs <= propagationMs;
     if (
       delayMs < propagationMs &&
       routed.some(isRejected) &&
       (isQuick || interrupted.length < routed.length)
     ) {
       const isRefused = container.readinessProbe && routed.some(({ result }) => result === 'refused');
-      const hook = hasHookFailed ? 'Its preStop hook failed.' : 'Its preStop hook did not keep it serving.';
+      const hookText = hasHookFailed ? 'Its preStop hook failed.' : 'Its preStop hook did not keep it serving.';
       return {
         ...baseFinding,
         id: 'no-shutdown-delay',
-        certainty: exitedMs - deletedMs <= statusDelayMs || isRefused ? certainty : 'likely',
-        explains: routed,
-        evidence: `Requests failed right after ${nameOf(pod)} was deleted, while its endpoint was still being removed. It exited after ${lifetime}. ${container.lifecycle?.preStop ? hook : 'It has no preStop hook.'}`,
+        certainty: exitedAtMs - deletedAtMs <= statusDelayMs || isRefused ? certainty : 'likely',
+        explainedSymptoms: routed,
+        evidence: `Requests failed right after ${nameOf(pod)} was deleted, while its endpoint was still being removed. It exited after ${lifetime}. ${container.lifecycle?.preStop ? hookText : 'It has no preStop hook.'}`,
       };
     }
-    const explains = interrupted.filter(
-      ({ result, toMs }) => result === 'error' && toMs <= exitedMs + statusDelayMs,
+    const explainedSymptoms = interrupted.filter(
+      ({ result, toMs }) => result === 'error' && toMs <= exitedAtMs + statusDelayMs,
     );
     return {
       ...baseFinding,
       id: 'requests-dropped',
-      certainty: explains.some(({ fromMs }) => fromMs < deletedMs) ? certainty : 'likely',
-      explains,
+      certainty: explainedSymptoms.some(({ fromMs }) => fromMs < deletedAtMs) ? certainty : 'likely',
+      explainedSymptoms,
       evidence: `Requests in progress failed when ${nameOf(pod)} exited, ${lifetime} after its deletion.`,
     };
   });
@@ -99,18 +99,18 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
  * Detects sidecars that stop while the main container is still serving. All containers of a pod get SIGTERM
  * independently, each after its own preStop hook.
  */
-export function earlySidecar(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Finding[] {
   const withoutPreStop = workload.spec.containers.filter(({ lifecycle }) => lifecycle?.preStop === undefined);
   return shutdownsOf(row, workload)
     .filter(({ delayMs }) => delayMs > 0 && withoutPreStop.length > 0)
-    .map(({ pod, deletedMs, delayMs }) => {
+    .map(({ pod, deletedAtMs, delayMs }) => {
       const lifecycle = { preStop: { sleep: { seconds: Math.ceil(delayMs / 1_000) } } };
       const containerNames = withoutPreStop.map(({ name }) => name).join(', ');
       return {
         id: 'no-shutdown-delay',
         certainty: 'likely',
         workload,
-        explains: symptomsIn(row, { fromMs: deletedMs, toMs: deletedMs + delayMs }),
+        explainedSymptoms: symptomsIn(row, { fromMs: deletedAtMs, toMs: deletedAtMs + delayMs }),
         evidence: `Requests failed while ${nameOf(pod)} ran its preStop hook. These containers have none, and got SIGTERM at once: ${containerNames}.`,
         advice: 'Delay their shutdown too, or make them init containers with restartPolicy: Always.',
         changes: withoutPreStop.map((container) => containerChange(workload, container, { lifecycle })),
@@ -120,13 +120,13 @@ export function earlySidecar(row: Row, workload: WorkloadRecord): Finding[] {
 
 export function lingeringConnections(row: Row, workload: WorkloadRecord): Finding[] {
   return shutdownsOf(row, workload)
-    .filter(({ deletedMs, exitedMs }) => exitedMs - deletedMs > propagationMs)
-    .map(({ pod, deletedMs, exitedMs, wasKilled }) => ({
+    .filter(({ deletedAtMs, exitedAtMs }) => exitedAtMs - deletedAtMs > propagationMs)
+    .map(({ pod, deletedAtMs, exitedAtMs, wasKilled }) => ({
       id: 'connections-not-drained',
       certainty: 'likely',
       workload,
-      explains: symptomsIn(row, { fromMs: exitedMs - statusDelayMs, toMs: exitedMs + statusDelayMs }),
-      evidence: `Requests failed when ${nameOf(pod)} ${wasKilled ? 'was killed' : 'exited'}, although it had been terminating for ${humanDuration(exitedMs - deletedMs)}.`,
+      explainedSymptoms: symptomsIn(row, { fromMs: exitedAtMs - statusDelayMs, toMs: exitedAtMs + statusDelayMs }),
+      evidence: `Requests failed when ${nameOf(pod)} ${wasKilled ? 'was killed' : 'exited'}, although it had been terminating for ${humanDuration(exitedAtMs - deletedAtMs)}.`,
       advice: `${wasKilled ? 'Make sure that the server gets SIGTERM and handles it. ' : ''}Close keep-alive connections between requests before exiting. Let callers resolve the name again and retry.`,
     }));
 }

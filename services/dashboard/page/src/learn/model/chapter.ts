@@ -28,7 +28,7 @@ export function isToken<Type extends MarkedToken['type']>(
 }
 
 /** Reads a comment such as `<!-- show: pods nodes; view: /raft -->`. Other tokens have no directives. */
-export function directivesOf(token: Token): ReadonlyMap<string, readonly string[]> {
+export function parseDirectives(token: Token): ReadonlyMap<string, readonly string[]> {
   const text = token.type === 'html' ? (/^<!--(.*)-->\s*$/s.exec(token.raw)?.[1] ?? '') : '';
   const pairs = [...text.matchAll(/(\w+):([^;]*)/g)];
   return new Map(pairs.map(([, name = '', words = '']) => [name, words.trim().split(/\s+/)]));
@@ -41,7 +41,7 @@ export function directivesOf(token: Token): ReadonlyMap<string, readonly string[
 function withStages(sections: readonly Omit<Section, 'stage'>[]): Section[] {
   let shownParts: readonly string[] = ['all'];
   return sections.map((section) => {
-    const directives = new Map(section.blocks.flatMap((block) => [...directivesOf(block)]));
+    const directives = new Map(section.blocks.flatMap((block) => [...parseDirectives(block)]));
     shownParts = directives.get('show') ?? shownParts;
     const [view] = directives.get('view') ?? [];
     const stage = {
@@ -89,7 +89,7 @@ function anchorOf(title: string): string {
 }
 
 /** Returns the paragraph that follows a heading of the glossary. */
-export function definitionAt({ sections }: Chapter, anchor: string | undefined): string | undefined {
+export function findDefinition({ sections }: Chapter, anchor: string | undefined): string | undefined {
   const blocks = sections.flatMap((section) => section.blocks);
   const headingIndex = blocks.findIndex((block) => isToken(block, 'heading') && anchorOf(block.text) === anchor);
   return headingIndex < 0 ? undefined : plainText(blocks.slice(headingIndex + 1, headingIndex + 2));

@@ -21,7 +21,7 @@ interface ReachedLesson {
   readonly step: number;
   readonly lesson: Lesson;
   /** The prediction that the learner entered. */
-  readonly expected?: string;
+  readonly prediction?: string;
 }
 
 /**
@@ -53,7 +53,7 @@ export function slidesOf({ steps, lessons, result }: LabRun): LabSlide[] {
     slides.push({ kind: 'question', ...reached });
     // Stop at an unanswered question. A reload loses predictions, so a question also counts as answered if
     // its step has started.
-    if (reached.expected === undefined && !steps.has(reached.step)) break;
+    if (reached.prediction === undefined && !steps.has(reached.step)) break;
     const endStep = lessons[index + 1]?.step;
     const isComplete = endStep !== undefined || result !== undefined;
     slides.push({ kind: 'outcome', steps: stepsBetween(reached.step, endStep), isComplete, ...reached });
@@ -70,16 +70,16 @@ export interface StepRow {
 }
 
 /** Splits the steps into those to show and the routine checks that have passed. */
-export function stepRowsOf(run: LabRun, stepNumbers: readonly number[]): { visibleRows: StepRow[]; folded: StepRow[] } {
+export function stepRowsOf(run: LabRun, stepNumbers: readonly number[]): { visibleRows: StepRow[]; collapsedRows: StepRow[] } {
   const visibleRows: StepRow[] = [];
-  const folded: StepRow[] = [];
+  const collapsedRows: StepRow[] = [];
   for (const [number, { state, text }] of run.steps) {
     if (!stepNumbers.includes(number)) continue;
     // A number after the last step stands for a problem in the cleanup or in the final correctness check.
     const { sentence = 'The lab cleans up and checks the result.', isRoutine = false } =
       run.lab.outline[number - 1] ?? {};
-    const rows = isRoutine && state === 'passed' ? folded : visibleRows;
+    const rows = isRoutine && state === 'passed' ? collapsedRows : visibleRows;
     rows.push({ number, state, sentence, ...(state === 'failed' && { error: text }) });
   }
-  return { visibleRows, folded };
+  return { visibleRows, collapsedRows };
 }

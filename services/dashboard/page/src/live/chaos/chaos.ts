@@ -1,6 +1,6 @@
 import type { FaultRecord, VerdictReport } from '@kubelab/chaos';
 import { computed, signal } from '@preact/signals';
-import { ApiError, callComponent, follow } from '../../api.js';
+import { ApiError, callComponent, followStream } from '../../api.js';
 import { clockSpeed } from '../../cluster-clock.js';
 import type { FaultInput } from '../../model/fault-fields.js';
 import { onRewind } from '../../tab/tab.js';
@@ -11,7 +11,7 @@ import { onRewind } from '../../tab/tab.js';
  */
 const retryMs = 2_000;
 const recordsMax = 400;
-const engine = 'chaos-0';
+const chaosComponent = 'chaos-0';
 
 const faultsById = signal<ReadonlyMap<string, FaultRecord>>(new Map());
 /** Latest first. */
@@ -37,8 +37,8 @@ export function subscribeToChaos(): void {
 }
 
 function followFaults(): void {
-  follow<FaultRecord>(
-    engine,
+  followStream<FaultRecord>(
+    chaosComponent,
     'chaos.follow',
     {},
     {
@@ -59,8 +59,8 @@ function followFaults(): void {
 }
 
 function followVerdict(): void {
-  follow<VerdictReport>(
-    engine,
+  followStream<VerdictReport>(
+    chaosComponent,
     'verdict.follow',
     {},
     {
@@ -76,7 +76,7 @@ function followVerdict(): void {
 export async function inject(fault: FaultInput, description: string): Promise<string | undefined> {
   if (clockSpeed.value === 0) chaosMessage.value = 'The fault takes effect when you resume the cluster';
   return showingErrors(async () => {
-    const { id } = await callComponent<{ id: string }>(engine, 'chaos.inject', {
+    const { id } = await callComponent<{ id: string }>(chaosComponent, 'chaos.inject', {
       fault,
       origin: 'page',
       reason: 'from the dashboard',
@@ -90,7 +90,7 @@ export async function inject(fault: FaultInput, description: string): Promise<st
 export async function heal(id?: string): Promise<void> {
   await showingErrors(async () => {
     const response = await callComponent<{ healed: string[]; notHealed: { id: string; why: string }[] }>(
-      engine,
+      chaosComponent,
       'chaos.heal',
       id === undefined ? {} : { id },
     );
@@ -104,7 +104,7 @@ export async function heal(id?: string): Promise<void> {
 
 export async function setVerdict(on: boolean): Promise<void> {
   await showingErrors(async () => {
-    const report = await callComponent<VerdictReport>(engine, on ? 'verdict.start' : 'verdict.stop');
+    const report = await callComponent<VerdictReport>(chaosComponent, on ? 'verdict.start' : 'verdict.stop');
     // Force the state to `off`: the response to verdict.stop still carries the last result, and may arrive
     // after the stream has reported `off`.
     verdict.value = on ? report : { ...report, state: 'off' };

@@ -4,7 +4,7 @@ import {
   faultChoices,
   faultGroupOf,
   faultGroups,
-  faultOf,
+  buildFault,
   withPresentNames,
 } from '../../model/fault-fields.js';
 import { route } from '../../router.js';
@@ -34,12 +34,12 @@ export function FaultForm() {
     typed.value = { ...typed.value, [inputKey(name)]: text };
   };
   const [effect = ''] = choice.fields.filter(({ name }) => name === 'effect').map(getFieldValue);
-  const visibleFields = choice.fields.filter(({ effects }) => effects?.includes(effect) ?? true);
+  const visibleFields = choice.fields.filter(({ shownForEffects }) => shownForEffects?.includes(effect) ?? true);
   const collectValues = () => Object.fromEntries(visibleFields.map((field) => [field.name, getFieldValue(field)]));
   const submit = async (event: Event) => {
     event.preventDefault();
     isSubmitting.value = true;
-    await inject(faultOf(choice.kind, collectValues()), choice.submitText(collectValues()));
+    await inject(buildFault(choice.kind, collectValues()), choice.submitText(collectValues()));
     isSubmitting.value = false;
   };
   return (

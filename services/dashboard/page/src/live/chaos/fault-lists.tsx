@@ -31,7 +31,7 @@ export function FaultLists() {
                     </div>
                   ))}
                 </div>
-                <Hits record={record} />
+                <HitCountBadge record={record} />
                 <button type="button" class="button button-small" onClick={() => void heal(record.id)}>
                   Heal
                 </button>
@@ -87,10 +87,10 @@ export function FaultHistory({ past }: { readonly past: readonly FaultRecord[] }
                     · by {origins[record.origin]}
                   </span>
                 </span>
-                <Hits record={record} />
+                <HitCountBadge record={record} />
                 {record.report === undefined ? null : <ReportBadge report={record.report} />}
               </button>
-              {expandedId.value === record.id ? <Details record={record} /> : null}
+              {expandedId.value === record.id ? <FaultDetails record={record} /> : null}
             </li>
           ))}
         </ul>
@@ -103,7 +103,7 @@ export function FaultHistory({ past }: { readonly past: readonly FaultRecord[] }
  * Shows how often the fault has taken effect. aria-live is off, because the number changes too often to be
  * announced.
  */
-function Hits({ record }: { readonly record: FaultRecord }) {
+function HitCountBadge({ record }: { readonly record: FaultRecord }) {
   if (record.hits === undefined) return null;
   return (
     <span class="badge number" aria-live="off">
@@ -121,13 +121,13 @@ function ReportBadge({ report }: { readonly report: FailoverReport }) {
   return <span class="badge badge-good">no etcd test writes lost</span>;
 }
 
-function Details({ record }: { readonly record: FaultRecord }) {
+function FaultDetails({ record }: { readonly record: FaultRecord }) {
   const { report, error } = record;
   if (report === undefined)
     return <p class="fault-details muted">{error ?? 'No report: the verdict was off during this fault.'}</p>;
   const ms = (value: number | null) => (value === null ? '–' : durationText(value));
   const formatCount = (value: number | null) => (value === null ? '–' : String(value));
-  const facts: readonly (readonly [string, string])[] = [
+  const reportRows: readonly (readonly [string, string])[] = [
     ['Without a leader', ms(report.leaderlessMs)],
     ['Lost writes', formatCount(report.lostWrites)],
     ['Ambiguous writes', formatCount(report.ambiguousWrites)],
@@ -139,7 +139,7 @@ function Details({ record }: { readonly record: FaultRecord }) {
   return (
     <div class="fault-details">
       <dl class="report">
-        {facts.map(([name, value]) => (
+        {reportRows.map(([name, value]) => (
           <div key={name}>
             <dt>{name}</dt>
             <dd class="number">{value}</dd>

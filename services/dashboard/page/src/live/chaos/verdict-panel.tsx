@@ -51,7 +51,7 @@ export function VerdictPanel() {
         <CheckResults report={report} />
       )}
       {report?.store.counterexample === undefined ? null : (
-        <CounterexampleView example={report.store.counterexample} />
+        <CounterexampleView counterexample={report.store.counterexample} />
       )}
     </section>
   );
@@ -68,17 +68,17 @@ function CheckResults({ report }: { readonly report: VerdictReport }) {
   return (
     <ul class="verdict-lines">
       <CheckResult
-        good={store.linearizable}
+        passed={store.linearizable}
         title="etcd is linearizable"
         text={`${countText(store.operations)} operations, checked up to ${clockText(store.checkedTo).slice(0, 8)}, ${countText(store.unknown)} with unknown outcome`}
       />
       <CheckResult
-        good={watch.watches === 0 ? null : watchViolations === 0}
+        passed={watch.watches === 0 ? null : watchViolations === 0}
         title="Watches miss no events"
         text={`${countText(watch.events)} events on ${watch.watches} watches: ${pluralize(watch.gaps, 'gap')}, ${pluralize(watch.duplicates, 'duplicate')}, ${watch.backwards} in the wrong order`}
       />
       <CheckResult
-        good={controllers.converged ? true : null}
+        passed={controllers.converged ? true : null}
         title="Controllers converge"
         text={
           controllers.converged
@@ -87,7 +87,7 @@ function CheckResults({ report }: { readonly report: VerdictReport }) {
         }
       />
       <CheckResult
-        good={services.requests === 0 ? null : outageMs === undefined}
+        passed={services.requests === 0 ? null : outageMs === undefined}
         title="Services respond"
         text={skipped === undefined ? responses : `not checked: ${skipped}`}
       />
@@ -97,16 +97,16 @@ function CheckResults({ report }: { readonly report: VerdictReport }) {
 
 /** Shows the result of one check. `good` is null while the check has no result. */
 function CheckResult({
-  good,
+  passed,
   title,
   text,
 }: {
-  readonly good: boolean | null;
+  readonly passed: boolean | null;
   readonly title: string;
   readonly text: string;
 }) {
   const [mark, tone, statusLabel] =
-    good === null ? ['…', 'open', 'open'] : good ? ['✓', 'good', 'holds'] : ['✕', 'bad', 'is violated'];
+    passed === null ? ['…', 'open', 'open'] : passed ? ['✓', 'good', 'holds'] : ['✕', 'bad', 'is violated'];
   return (
     <li class={`verdict-line verdict-line-${tone}`}>
       <span class="verdict-mark" aria-hidden="true">
@@ -121,25 +121,25 @@ function CheckResult({
   );
 }
 
-function CounterexampleView({ example }: { readonly example: Counterexample }) {
+function CounterexampleView({ counterexample }: { readonly counterexample: Counterexample }) {
   const save = () => {
-    const url = URL.createObjectURL(new Blob([example.html ?? ''], { type: 'text/html' }));
+    const url = URL.createObjectURL(new Blob([counterexample.html ?? ''], { type: 'text/html' }));
     const anchor = Object.assign(document.createElement('a'), { href: url, download: 'counterexample.html' });
     anchor.click();
     URL.revokeObjectURL(url);
   };
   return (
     <div class="example" role="alert">
-      <h3>{example.property}</h3>
-      <p>{example.message}</p>
+      <h3>{counterexample.property}</h3>
+      <p>{counterexample.message}</p>
       <ol>
-        {example.story.map((line, index) => (
+        {counterexample.story.map((line, index) => (
           <li key={`${index} ${line}`} class="mono">
             {line}
           </li>
         ))}
       </ol>
-      {example.html === undefined ? null : (
+      {counterexample.html === undefined ? null : (
         <button type="button" class="button button-small" onClick={save}>
           Save the diagram
         </button>

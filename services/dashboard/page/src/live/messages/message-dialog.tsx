@@ -49,14 +49,14 @@ export function MessageDialog({
   readonly messageRef: MessageRef;
   readonly close: () => void;
 }) {
-  const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => dialog.current?.showModal(), []);
+  const dialogRef = useRef<HTMLDialogElement>(null);
+  useEffect(() => dialogRef.current?.showModal(), []);
   const { opened, error } = useMessageDetails(messageRef);
   const { from, to, kind, key, timeMs } = opened ?? messageRef;
   // `trace` is a W3C traceparent. The suffix -01 marks a sampled trace.
   const traceId = opened?.trace?.endsWith('-01') === true ? opened.trace.slice(3, 35) : undefined;
   return (
-    <dialog ref={dialog} class="card opened" aria-label="Message" onClose={close}>
+    <dialog ref={dialogRef} class="card opened" aria-label="Message" onClose={close}>
       <header>
         <h2>
           {kind} <span class="mono muted">{key}</span>
@@ -65,7 +65,7 @@ export function MessageDialog({
           type="button"
           class="button button-quiet"
           aria-label="Close the message"
-          onClick={() => dialog.current?.close()}
+          onClick={() => dialogRef.current?.close()}
         >
           ✕
         </button>

@@ -13,8 +13,8 @@ import { findBrokenLinks } from '../topology/broken-links.js';
 import { ElectionMember } from './election-member.js';
 import { raftChanges, raftHistory, raftNowMs } from './history.js';
 
-const entriesShown = 7;
-const dotMs = 500;
+const visibleEntryCount = 7;
+const dotTravelMs = 500;
 const dotsMax = 40;
 /** The label of a message moves above the cards if its line is shorter than this many times the font size. */
 const labelRoom = 12;
@@ -30,8 +30,8 @@ export function ElectionDiagram(props: {
   readonly select: (selection: string) => void;
   readonly showsMessages: boolean;
 }) {
-  const frame = useRef<HTMLDivElement>(null);
-  const size = useSize(frame);
+  const frameRef = useRef<HTMLDivElement>(null);
+  const size = useSize(frameRef);
   // Reading the signal redraws the diagram whenever an etcd member reports its state.
   void raftChanges.value;
   const states = components.value.filter(({ component }) => component === 'etcd-raft');
@@ -39,19 +39,19 @@ export function ElectionDiagram(props: {
   const moments = raftHistory.membersAt(Number.POSITIVE_INFINITY);
   const layout = electionLayout(memberNames.length, size);
   const boxes: BoxesByMember = new Map(layout.boxes.map((box, index) => [memberNames[index] ?? '', box]));
-  const dots = useDots(props.showsMessages ? boxes : new Map());
-  const lastIndex = Math.max(entriesShown, ...moments.map(({ status }) => status?.lastIndex ?? 0));
-  const indexes = Array.from({ length: entriesShown }, (_, offset) => lastIndex - entriesShown + 1 + offset);
+  const dotLayerRef = useDots(props.showsMessages ? boxes : new Map());
+  const lastIndex = Math.max(visibleEntryCount, ...moments.map(({ status }) => status?.lastIndex ?? 0));
+  const indexes = Array.from({ length: visibleEntryCount }, (_, offset) => lastIndex - visibleEntryCount + 1 + offset);
   return (
     <section class="election card" aria-label="etcd members">
-      <div class="election-frame" ref={frame}>
+      <div class="election-frame" ref={frameRef}>
         {size.width === 0 ? null : (
           <div
             class="election-members"
             style={{ height: `${layout.height}px`, fontSize: `${layout.fontPixels}px` }}
           >
             <Links boxes={boxes} select={props.select} />
-            <div ref={dots} aria-hidden="true" />
+            <div ref={dotLayerRef} aria-hidden="true" />
             {[...boxes].map(([name, box], index) => (
               <ElectionMember
                 key={name}
@@ -137,7 +137,7 @@ function useDots(boxes: BoxesByMember): RefObject<HTMLDivElement | null> {
           const dot = layer.current.appendChild(document.createElement('span'));
           dot.className = 'election-dot';
           const keyframes = lineBetween(fromBox, to).map(({ x, y }) => ({ translate: `${x}px ${y}px` }));
-          dot.animate(keyframes, dotMs).onfinish = () => dot.remove();
+          dot.animate(keyframes, dotTravelMs).onfinish = () => dot.remove();
         }
       }
     });

@@ -36,7 +36,7 @@ export function ElectionMember(props: {
       aria-pressed={props.isSelected}
       onClick={() => props.select(name)}
     >
-      <Dial term={status?.term} timer={timer} />
+      <TermDial term={status?.term} timer={timer} />
       <span class="elector-facts">
         <strong>{name}</strong>
         <span class="elector-role">{status === undefined ? card.statusText : roleText(status.role)}</span>
@@ -50,7 +50,7 @@ export function ElectionMember(props: {
   );
 }
 
-function Dial({
+function TermDial({
   term,
   timer,
 }: {

@@ -33,8 +33,8 @@ export function useElectionTimer({
   useEffect(() => {
     if (!isLive || matchMedia('(prefers-reduced-motion: reduce)').matches) return undefined;
     const startMs = clusterNowMs();
-    const frames = setInterval(() => setFrame({ momentMs, passedMs: clusterNowMs() - startMs }), frameMs);
-    return () => clearInterval(frames);
+    const interval = setInterval(() => setFrame({ momentMs, passedMs: clusterNowMs() - startMs }), frameMs);
+    return () => clearInterval(interval);
   }, [momentMs, isLive]);
   return history.timerAt(name, momentMs + (frame.momentMs === momentMs ? frame.passedMs : 0));
 }

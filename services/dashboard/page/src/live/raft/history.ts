@@ -34,24 +34,24 @@ function hasSamples(name: string): boolean {
   return raftHistory.memberNames.includes(name);
 }
 
-onRaft(({ atMs, members, gone }) => {
+onRaft(({ atMs, members, gone: disconnectedNames }) => {
   reportedMs = atMs;
   for (const member of members) raftHistory.add(atMs, member.name, member);
   // A member that is being added has no connection yet, which is not an outage.
-  for (const name of gone.filter(hasSamples)) raftHistory.add(atMs, name, undefined);
+  for (const name of disconnectedNames.filter(hasSamples)) raftHistory.add(atMs, name, undefined);
   raftChanges.value += 1;
 });
 
 components.subscribe((states) => {
-  const gone = states.filter(
+  const unavailableMembers = states.filter(
     ({ component, state }) => component === 'etcd-raft' && state !== 'running' && state !== 'starting',
   );
   // The timeline begins when the dashboard is opened, even if a member went down long before.
-  for (const { name, sinceMs } of gone)
+  for (const { name, sinceMs } of unavailableMembers)
     raftHistory.add(hasSamples(name) ? sinceMs : raftNowMs(), name, undefined);
   const componentNames = states.map(({ name }) => name);
-  const hasShrunk = componentNames.length > 0 && raftHistory.keepOnly(reportedMs, componentNames);
-  if (gone.length > 0 || hasShrunk) raftChanges.value += 1;
+  const wereMembersRemoved = componentNames.length > 0 && raftHistory.keepOnly(reportedMs, componentNames);
+  if (unavailableMembers.length > 0 || wereMembersRemoved) raftChanges.value += 1;
 });
 
 onRewind(() => {

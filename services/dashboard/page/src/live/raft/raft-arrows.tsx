@@ -2,7 +2,7 @@ import './raft-arrows.css';
 import { useEffect, useMemo } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import type { Flow } from '../../model/flows.js';
-import { groupOf } from '../../model/kinds.js';
+import { messageGroupOf } from '../../model/kinds.js';
 import type { RaftMoment } from '../../model/raft-history.js';
 import { onFlow } from '../live.js';
 import { shortName } from './short-name.js';
@@ -81,7 +81,7 @@ function useRecentMessages(): Flow[] {
   useEffect(
     () =>
       onFlow((flows) => {
-        for (const flow of flows.filter(({ kind }) => groupOf(kind) === 'raft'))
+        for (const flow of flows.filter(({ kind }) => messageGroupOf(kind) === 'raft'))
           latest.set(`${flow.from} ${flow.to} ${flow.kind}`, { atMs: clusterNowMs(), ...flow });
       }),
     [],

@@ -23,13 +23,13 @@ interface RaftPanelProps {
   /** The time to show, when the recording player controls it. The panel then hides its time slider. */
   readonly atMs?: number;
   /** Absent in a recording. */
-  readonly earlier?: EarlierElections;
+  readonly earlierElections?: EarlierElections;
   /** The current states of the configured members. Absent in a recording. */
   readonly states?: readonly ComponentState[];
 }
 
 /** Shows the etcd members, their Raft logs and a timeline, for a live cluster or a recording. */
-export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }: RaftPanelProps) {
+export function RaftPanel({ history, nowMs, title, atMs, earlierElections, states = [] }: RaftPanelProps) {
   const selectedTime = useSignal<number | undefined>(undefined);
   const span = history.span();
   if (span === undefined && states.length === 0)
@@ -77,9 +77,9 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }:
       <RaftLogs moments={moments} />
       <div class="raft-activity">
         <RaftArrows moments={moments} isLive={isLive} />
-        <Events
+        <EventList
           history={history}
-          earlier={earlier}
+          earlierElections={earlierElections}
           momentMs={momentMs}
           selectTime={atMs === undefined ? (ms) => (selectedTime.value = ms) : undefined}
         />
@@ -227,15 +227,15 @@ function Fact({ label, value }: { readonly label: string; readonly value: string
   );
 }
 
-function Events(props: {
-  readonly earlier: EarlierElections | undefined;
+function EventList(props: {
+  readonly earlierElections: EarlierElections | undefined;
   readonly history: RaftHistory;
   readonly momentMs: number;
   readonly selectTime: ((ms: number) => void) | undefined;
 }) {
   const { history, momentMs, selectTime } = props;
   const eventsNewestFirst = history.events.toReversed();
-  const { elections = [], error = '' } = props.earlier ?? {};
+  const { elections = [], error = '' } = props.earlierElections ?? {};
   const olderElections = elections.filter(({ atMs }) => atMs < (history.span()?.fromMs ?? 0));
   return (
     <section class="card raft-events" aria-label="What happened">

@@ -10,7 +10,7 @@ const redrawMs = 1_000;
 
 /** Shows the etcd members now, or at any time since the dashboard was opened. */
 export default function RaftView() {
-  const earlier = useEarlierElections();
+  const earlierElections = useEarlierElections();
   const redraws = useSignal(0);
   useEffect(() => {
     const timer = setInterval(() => {
@@ -25,7 +25,7 @@ export default function RaftView() {
       history={raftHistory}
       nowMs={raftNowMs()}
       title="Raft"
-      earlier={earlier}
+      earlierElections={earlierElections}
       states={memberStates.value}
     />
   );

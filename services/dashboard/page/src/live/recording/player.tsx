@@ -28,19 +28,19 @@ function usePlaying(playback: Playback) {
   const listeners = useRef(new Set<(flows: readonly Flow[]) => void>());
   useEffect(() => {
     let lastFrameMs = performance.now();
-    let frame = requestAnimationFrame(function tick(nowMs) {
+    let frameId = requestAnimationFrame(function tick(nowMs) {
       const passedMs = Math.min(nowMs - lastFrameMs, frameMsMax) * speed.value;
       lastFrameMs = nowMs;
       if (playing.value) {
         const nextPositionMs = Math.min(playback.lengthMs, t.value + passedMs);
-        const flows = playback.flows(t.value, nextPositionMs);
+        const flows = playback.flowsBetween(t.value, nextPositionMs);
         if (flows.length > 0) for (const listener of listeners.current) listener(flows);
         t.value = nextPositionMs;
         if (nextPositionMs >= playback.lengthMs) playing.value = false;
       }
-      frame = requestAnimationFrame(tick);
+      frameId = requestAnimationFrame(tick);
     });
-    return () => cancelAnimationFrame(frame);
+    return () => cancelAnimationFrame(frameId);
   }, [playback]);
   const onFlow = (listener: (flows: readonly Flow[]) => void) => {
     listeners.current.add(listener);
@@ -55,12 +55,12 @@ export function Player({ playback }: { readonly playback: Playback }) {
   const tab = useSignal<(typeof tabs)[number]>('Topology');
   const selected = useSignal('');
   const states = playback.statesAt(t.value);
-  const faults = playback.faults(t.value);
+  const faults = playback.faultsAt(t.value);
   const activeFaults = faults.filter(({ state }) => state === 'active' || state === 'injecting');
   const componentNames = useMemo(() => playback.recording.header.components.map(({ name }) => name), [playback]);
   const links = useMemo(() => linksOf(playback, t.value), [playback, Math.round(t.value / 100)]);
   const parsedFaults = useMemo(
-    () => activeFaults.flatMap(({ fault, injectedAtMs }) => faultOrNone(fault, playback.elected(injectedAtMs))),
+    () => activeFaults.flatMap(({ fault, injectedAtMs }) => tryParseFault(fault, playback.leadersAt(injectedAtMs))),
     [activeFaults.map(({ id, state }) => `${id} ${state}`).join()],
   );
   return (
@@ -96,7 +96,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
           members={playback.raft.membersAt(playback.wallClockMs(t.value))}
           placement={undefined}
           links={links}
-          hidden={nothingHidden}
+          hiddenGroups={nothingHidden}
           selected={selected.value}
           select={(selection) => {
             selected.value = selection;
@@ -123,7 +123,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
   );
 }
 
-function faultOrNone(fault: unknown, targets: readonly string[]) {
+function tryParseFault(fault: unknown, targets: readonly string[]) {
   try {
     // Treat any fault with `groups` as a partition, because older simulation recordings use other kind names.
     const hasGroups = typeof fault === 'object' && fault !== null && 'groups' in fault;
@@ -135,7 +135,7 @@ function faultOrNone(fault: unknown, targets: readonly string[]) {
 
 function linksOf(playback: Playback, t: number): LinkRate[] {
   const links = new Map<string, LinkRate>();
-  for (const { from, to, messages, bytes } of playback.flows(t - rateWindowMs, t)) {
+  for (const { from, to, messages, bytes } of playback.flowsBetween(t - rateWindowMs, t)) {
     const key = linkKey(from, to);
     const [a = '', b = ''] = key.split('|');
     const previousRate = links.get(key);
@@ -230,7 +230,7 @@ function Controls(props: {
 }
 
 function Faults({ playback, t }: { readonly playback: Playback; readonly t: number }) {
-  const faults = playback.faults(t);
+  const faults = playback.faultsAt(t);
   return (
     <section class="card" aria-label="Faults">
       {faults.length === 0 ? <p class="card-body muted">No faults so far.</p> : null}

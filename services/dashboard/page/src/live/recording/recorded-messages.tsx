@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import { bytesText, clockText } from '../../model/format.js';
-import { groupOf } from '../../model/kinds.js';
+import { messageGroupOf } from '../../model/kinds.js';
 import type { Playback } from '../../model/playback.js';
 
 const rowsMax = 300;
@@ -19,7 +19,7 @@ export function RecordedMessages(props: {
   const [firstComponent, secondComponent] = selected.split('|');
   const filterText = filter.value.toLowerCase();
   const matches = playback.messages(t - lookBackMs, t).filter(({ from, to, kind, key }) => {
-    const [sender, receiver] = [playback.endOf(from), playback.endOf(to)];
+    const [sender, receiver] = [playback.diagramNameOf(from), playback.diagramNameOf(to)];
     const isSelected =
       selected === '' ||
       (secondComponent === undefined ? sender === firstComponent || receiver === firstComponent : (sender === firstComponent && receiver === secondComponent) || (sender === secondComponent && receiver === firstComponent));
@@ -56,7 +56,7 @@ export function RecordedMessages(props: {
                   {record.from} → {record.to}
                 </td>
                 <td>
-                  <span class={`swatch swatch-${groupOf(record.kind)} recorded-swatch`} aria-hidden="true" />
+                  <span class={`swatch swatch-${messageGroupOf(record.kind)} recorded-swatch`} aria-hidden="true" />
                   <strong>{record.kind}</strong> <span class="muted">{record.key}</span>
                 </td>
                 <td class="number">{bytesText(record.bytes)}</td>

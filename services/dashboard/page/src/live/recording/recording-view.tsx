@@ -38,7 +38,7 @@ async function textOf(file: File): Promise<string> {
  * Lets the user open and play a recording of a cluster. The file is read in the browser and is not uploaded.
  */
 export default function RecordingView() {
-  const error = useSignal('');
+  const errorMessage = useSignal('');
   const isDraggingOver = useSignal(false);
   const isLoading = useSignal(false);
   const openFile = async (file: File | undefined) => {
@@ -46,9 +46,9 @@ export default function RecordingView() {
     isLoading.value = true;
     try {
       opened.value = { name: file.name, playback: new Playback(parseRecording(await textOf(file))) };
-      error.value = '';
+      errorMessage.value = '';
     } catch (failure) {
-      error.value = messageOf(failure);
+      errorMessage.value = messageOf(failure);
     }
     isLoading.value = false;
   };
@@ -70,7 +70,7 @@ export default function RecordingView() {
     >
       <header class="view-head">
         <h1>Recording</h1>
-        {recording === undefined ? null : <Facts name={recording.name} playback={recording.playback} />}
+        {recording === undefined ? null : <RecordingSummary name={recording.name} playback={recording.playback} />}
         <span class="spacer" />
         <label class="button">
           {recording === undefined ? 'Open a file' : 'Open another'}
@@ -82,9 +82,9 @@ export default function RecordingView() {
           />
         </label>
       </header>
-      {error.value === '' ? null : (
+      {errorMessage.value === '' ? null : (
         <Notice tone="bad" title="This file cannot be played">
-          {error.value}
+          {errorMessage.value}
         </Notice>
       )}
       {recording === undefined ? (
@@ -99,7 +99,7 @@ export default function RecordingView() {
   );
 }
 
-function Facts({ name, playback }: { readonly name: string; readonly playback: Playback }) {
+function RecordingSummary({ name, playback }: { readonly name: string; readonly playback: Playback }) {
   const { header, entries, truncated } = playback.recording;
   return (
     <>

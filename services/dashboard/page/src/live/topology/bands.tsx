@@ -12,7 +12,7 @@ import { podProblems } from './pod-traffic-state.js';
 import { highlightClass } from './scene.js';
 
 /** A Service stays red for this long after a connection has failed. */
-const failingMs = 4_000;
+const failureHighlightMs = 4_000;
 const kindTitles = { service: 'Service', ingress: 'Ingress', workload: 'Pods' };
 const TrafficLayer = onDemand(async () => (await import('./traffic-layer.js')).TrafficLayer);
 
@@ -28,7 +28,7 @@ export function Bands(props: {
   const { chart, selected, select } = props;
   const { visitors } = chart.layout;
   const rates = connectionRates();
-  const sinceMs = clusterNowMs() - failingMs;
+  const sinceMs = clusterNowMs() - failureHighlightMs;
   const recentFailures = connectionFailures.value.filter(
     (connection) => hasFailed(connection) && lastSeenMs(connection) > sinceMs,
   );

@@ -27,11 +27,11 @@ export function findBrokenLinks(
       );
     } else if (fault.kind === 'partition') {
       // An instance belongs to the first group that names it.
-      const earlier: string[] = [];
+      const assignedInstances: string[] = [];
       for (const group of fault.groups) {
-        const members = group.flatMap(matching).filter((name) => !earlier.includes(name));
-        markBroken(earlier, members);
-        earlier.push(...members);
+        const members = group.flatMap(matching).filter((name) => !assignedInstances.includes(name));
+        markBroken(assignedInstances, members);
+        assignedInstances.push(...members);
       }
     }
   }

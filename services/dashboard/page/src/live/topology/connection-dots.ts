@@ -11,7 +11,7 @@ const spreadMs = 100;
 /** The dot of a retry starts this long after the dot of the previous attempt. */
 const retryMs = 150;
 const pixelsPerMs = 0.55;
-const flightMs = { min: 700, max: 1_800 };
+const travelMs = { min: 700, max: 1_800 };
 
 interface Dot {
   readonly element: HTMLElement;
@@ -28,7 +28,7 @@ export class ConnectionDots {
   readonly #onOpen: (connection: Connection) => void;
   readonly #dots = new Set<Dot>();
   readonly #stopClock: () => void;
-  #frame: number | undefined;
+  #frameId: number | undefined;
 
   constructor(parent: HTMLElement, onOpen: (connection: Connection) => void) {
     this.#parent = parent;
@@ -63,13 +63,13 @@ export class ConnectionDots {
 
   #animate(): void {
     if (this.#dots.size === 0) return;
-    this.#frame ??= requestAnimationFrame(() => {
-      this.#frame = undefined;
+    this.#frameId ??= requestAnimationFrame(() => {
+      this.#frameId = undefined;
       const [nowMs, point] = [animationNowMs(), { x: 0, y: 0 }];
       for (const dot of this.#dots) {
         const { element, track, startMs } = dot;
         const progress =
-          (nowMs - startMs) / Math.min(flightMs.max, Math.max(flightMs.min, track.length / pixelsPerMs));
+          (nowMs - startMs) / Math.min(travelMs.max, Math.max(travelMs.min, track.length / pixelsPerMs));
         moveAlong(track, { distance: progress * track.length, isReversed: false, sideOffset: 0 }, point);
         element.style.transform = `translate(${point.x}px, ${point.y}px)`;
         if (progress >= 1 && this.#dots.delete(dot)) element.remove();

@@ -34,10 +34,10 @@ export function ConnectionList(props: {
   readonly select: (selection: string) => void;
 }) {
   const [searchText, onlyFailures] = [useSignal(''), useSignal(false)];
-  const frozen = useSignal<readonly Connection[] | undefined>(undefined);
-  const freeze = () => (frozen.value ??= connections.value);
-  const unfreeze = () => (frozen.value = undefined);
-  const selectedConnections = (frozen.value ?? connections.value).filter(isSelectedBy(props.selected));
+  const frozenConnections = useSignal<readonly Connection[] | undefined>(undefined);
+  const freeze = () => (frozenConnections.value ??= connections.value);
+  const unfreeze = () => (frozenConnections.value = undefined);
+  const selectedConnections = (frozenConnections.value ?? connections.value).filter(isSelectedBy(props.selected));
   const visibleConnections = (onlyFailures.value ? selectedConnections.filter(hasProblem) : selectedConnections)
     .filter((connection) =>
       `${connection.id} ${connection.service} ${routeText(connection)}`.includes(searchText.value.trim()),

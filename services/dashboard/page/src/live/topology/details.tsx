@@ -20,7 +20,7 @@ const objectKinds = {
  * The panel next to the diagram. `selected` is a component, a link (`apiserver-0|etcd-raft-1`), `links`,
  * `service/NAMESPACE/NAME`, `ingress/NAMESPACE/NAME`, `connection/ID` or `connections`.
  */
-export function Details(props: {
+export function DetailsPanel(props: {
   readonly selected: string;
   readonly select: (selection: string) => void;
   readonly links: readonly LinkRate[];

@@ -3,7 +3,7 @@
 
 import { bottomOf } from '../../model/boxes.js';
 import type { Flow } from '../../model/flows.js';
-import { groupOf, type MessageGroup, messageGroups } from '../../model/kinds.js';
+import { messageGroupOf, type MessageGroup, messageGroups } from '../../model/kinds.js';
 import type { Layout } from '../../model/layout.js';
 import { linkKey } from '../../model/rates.js';
 import { routeOf } from '../../model/routes.js';
@@ -81,16 +81,16 @@ export class FlowCanvas {
   /** The keys of `#links`. Messages on other links get no sparks. */
   #linkKeys: ReadonlySet<string> = new Set();
   #selected = '';
-  #hovered = '';
+  #hoveredKey = '';
   #scale = 1;
   #sparks: Spark[] = [];
-  #hidden: ReadonlySet<MessageGroup> = new Set();
+  #hiddenGroups: ReadonlySet<MessageGroup> = new Set();
   #colours: Colours;
-  #frame: number | undefined;
-  #frames = 0;
-  #frameMs = 16;
+  #frameId: number | undefined;
+  #framesDrawn = 0;
+  #averageFrameMs = 16;
   #lastMs: number | undefined;
-  #drawnMs = 0;
+  #drawnAtMs = 0;
 
   constructor(canvas: HTMLCanvasElement, context: CanvasRenderingContext2D, clock: SparkClock) {
     this.#clock = clock;
@@ -102,8 +102,8 @@ export class FlowCanvas {
   }
 
   /** The number of frames drawn so far, for measurements. */
-  get frames(): number {
-    return this.#frames;
+  get framesDrawn(): number {
+    return this.#framesDrawn;
   }
 
   setLayout(layout: Layout, scale: number): void {
@@ -125,15 +125,15 @@ export class FlowCanvas {
     this.#context.setTransform(ratio * scale, 0, 0, ratio * scale, 0, 0);
     this.#sparks = [];
     // The resize has cleared the canvas, so the next frame must not be skipped.
-    this.#drawnMs = 0;
+    this.#drawnAtMs = 0;
     this.#animate();
   }
 
-  show(links: readonly DrawnLink[], options: { selected: string; hidden: ReadonlySet<MessageGroup> }): void {
+  show(links: readonly DrawnLink[], options: { selected: string; hiddenGroups: ReadonlySet<MessageGroup> }): void {
     this.#links = links;
     this.#linkKeys = new Set(links.map(({ key }) => key));
     this.#selected = options.selected;
-    this.#hidden = options.hidden;
+    this.#hiddenGroups = options.hiddenGroups;
     this.#animate();
   }
 
@@ -143,11 +143,11 @@ export class FlowCanvas {
   }
 
   hover(key: string): void {
-    this.#hovered = key;
+    this.#hoveredKey = key;
     this.#animate();
   }
 
-  flow(flows: readonly Flow[]): void {
+  addFlows(flows: readonly Flow[]): void {
     // Messages arrive during a pause only when the user steps. Clear the frozen sparks, because their
     // messages have been delivered by then.
     if (this.#clock.isPaused()) this.#sparks = [];
@@ -155,10 +155,10 @@ export class FlowCanvas {
     this.#animate();
     const nowMs = this.#clock.nowMs();
     for (const { from, to, kind, messages } of flows) {
-      const group = groupOf(kind);
+      const group = messageGroupOf(kind);
       const key = linkKey(from, to);
       const line = this.#getLine(key);
-      if (line === undefined || !this.#linkKeys.has(key) || this.#hidden.has(group)) continue;
+      if (line === undefined || !this.#linkKeys.has(key) || this.#hiddenGroups.has(group)) continue;
       const isReversed = !key.startsWith(`${from}|`);
       const sparkCount = Math.min(messages, sparksPerFlow, sparksMax - this.#sparks.length);
       const flightMs = Math.max(flightMsMin, line.track.length / pixelsPerMs);
@@ -185,7 +185,7 @@ export class FlowCanvas {
   }
 
   stop(): void {
-    if (this.#frame !== undefined) cancelAnimationFrame(this.#frame);
+    if (this.#frameId !== undefined) cancelAnimationFrame(this.#frameId);
   }
 
   #getLine(key: string): Line | undefined {
@@ -204,17 +204,17 @@ export class FlowCanvas {
 
   /** Draws the next frame, and further ones while sparks move. */
   #animate(): void {
-    this.#frame ??= requestAnimationFrame((nowMs) => {
-      this.#frame = undefined;
+    this.#frameId ??= requestAnimationFrame((nowMs) => {
+      this.#frameId = undefined;
       const isMoving = this.#sparks.length > 0 && !this.#clock.isPaused();
       if (this.#lastMs !== undefined)
-        this.#frameMs = 0.9 * this.#frameMs + 0.1 * Math.min(nowMs - this.#lastMs, 200);
+        this.#averageFrameMs = 0.9 * this.#averageFrameMs + 0.1 * Math.min(nowMs - this.#lastMs, 200);
       this.#lastMs = isMoving ? nowMs : undefined;
-      const drawIntervalMs = isMoving && this.#frameMs > slowFrameMs ? slowDrawMs : 0;
-      if (nowMs - this.#drawnMs >= drawIntervalMs) {
-        this.#drawnMs = nowMs;
+      const drawIntervalMs = isMoving && this.#averageFrameMs > slowFrameMs ? slowDrawMs : 0;
+      if (nowMs - this.#drawnAtMs >= drawIntervalMs) {
+        this.#drawnAtMs = nowMs;
         this.#draw(this.#clock.nowMs());
-        this.#frames += 1;
+        this.#framesDrawn += 1;
       }
       if (isMoving) this.#animate();
     });
@@ -244,19 +244,19 @@ export class FlowCanvas {
       for (const link of this.#links) if (link.look === style) stroke(link.key);
     }
     // Colour each link like the message that travels on it, so that the sender and receiver are easy to find.
-    const faulty = this.#links
+    const faultyPaths = this.#links
       .filter(({ look }) => look === 'faulty')
       .map(({ key }) => this.#getLine(key)?.path);
     for (const [path, group] of new Map(this.#sparks.map((spark) => [spark.path, spark.group]))) {
       context.strokeStyle = this.#colours.groups[group];
-      if (!faulty.includes(path)) context.stroke(path);
+      if (!faultyPaths.includes(path)) context.stroke(path);
     }
     context.lineWidth = 2.4;
     context.strokeStyle = this.#colours.accent;
     for (const { key, look } of this.#links) {
       const isOfSelected =
-        look === 'busy' && key.split('|').some((end) => end === this.#selected || end === this.#hovered);
-      if (isOfSelected || key === this.#selected || key === this.#hovered) stroke(key);
+        look === 'busy' && key.split('|').some((end) => end === this.#selected || end === this.#hoveredKey);
+      if (isOfSelected || key === this.#selected || key === this.#hoveredKey) stroke(key);
     }
   }
 

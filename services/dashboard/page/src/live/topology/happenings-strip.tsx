@@ -44,11 +44,11 @@ export function ActivityStrip() {
           </p>
         ) : (
           <ol aria-live="polite">
-            {lines.map((happening) => (
+            {lines.map((entry) => (
               <ActivityLine
-                key={`${happening.name} ${happening.text}`}
-                happening={happening}
-                incident={incidentOf(happening, recent.incidents)}
+                key={`${entry.name} ${entry.text}`}
+                entry={entry}
+                incident={incidentOf(entry, recent.incidents)}
               />
             ))}
           </ol>
@@ -70,11 +70,11 @@ function useActivityEntries(): ActivityEntry[] {
   return mergeActivity({ events: activityEntries.value, changes: useUserChanges() }, clusterNowMs());
 }
 
-function ActivityLine(props: { readonly happening: ActivityEntry; readonly incident: IncidentSummary | undefined }) {
-  const { atMs, name, text, tone, scheduler, count } = props.happening;
+function ActivityLine(props: { readonly entry: ActivityEntry; readonly incident: IncidentSummary | undefined }) {
+  const { atMs, name, text, tone, scheduler, count } = props.entry;
   // Link to the incident report only if the entry has no link of its own.
-  const incident = props.happening.target === undefined ? props.incident : undefined;
-  const href = incident === undefined ? props.happening.target : incidentLink(incident);
+  const incident = props.entry.target === undefined ? props.incident : undefined;
+  const href = incident === undefined ? props.entry.target : incidentLink(incident);
   const sentence = (
     <>
       <strong>{name}</strong> {text}

@@ -3,7 +3,7 @@ import type { ListedMessage } from '@kubelab/telemetry/contents';
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { bytesText, clockText } from '../../model/format.js';
-import { groupOf } from '../../model/kinds.js';
+import { messageGroupOf } from '../../model/kinds.js';
 import { filterMessages, formatRow, withMessages } from '../../model/message-rows.js';
 import { route, setQuery } from '../../router.js';
 import { Checkbox } from '../../ui/check.js';
@@ -112,7 +112,7 @@ function Message(props: {
     <li>
       <button
         type="button"
-        class={`message message-${groupOf(kind)}`}
+        class={`message message-${messageGroupOf(kind)}`}
         title={`${kind} from ${from} to ${to}. Click to open it`}
         onClick={props.onOpen}
       >

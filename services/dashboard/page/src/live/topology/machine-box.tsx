@@ -87,7 +87,7 @@ export function MachineBox(props: {
           {load === undefined || isContainer || placeholder ? null : pluralize(pods.length, 'pod')}
         </span>
       </header>
-      {isShared || nodes[0] === undefined ? null : <Facts node={nodes[0]} isForeign={isForeign} />}
+      {isShared || nodes[0] === undefined ? null : <NodeFacts node={nodes[0]} isForeign={isForeign} />}
       {placeholder === undefined ? drawnPods : <p class="muted machine-placeholder">{placeholder}</p>}
     </section>
   );
@@ -96,7 +96,7 @@ export function MachineBox(props: {
 /**
  * The node's zone, size and taints. Omits the unschedulable taint, because the status badge already shows it.
  */
-function Facts({ node, isForeign }: { readonly node: NodeCard; readonly isForeign: boolean }) {
+function NodeFacts({ node, isForeign }: { readonly node: NodeCard; readonly isForeign: boolean }) {
   const taints = node.taints.filter(({ key }) => key !== 'node.kubernetes.io/unschedulable').map(taintText);
   const facts = [...(isForeign ? ['external kubelet'] : []), nodeFacts(node)].filter(Boolean).join(' · ');
   return (

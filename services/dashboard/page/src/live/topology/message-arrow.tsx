@@ -1,6 +1,6 @@
 import './message-arrow.css';
 import { parseInstanceName } from '@kubelab/topology';
-import { groupOf } from '../../model/kinds.js';
+import { messageGroupOf } from '../../model/kinds.js';
 import { clientName, type Layout } from '../../model/layout.js';
 import { routeOf } from '../../model/routes.js';
 import { moveAlong, trackOf } from '../../model/track.js';
@@ -29,13 +29,13 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
   moveAlong(track, { distance: track.length / 2, isReversed: false, sideOffset: 0 }, head);
   const degrees = (Math.atan2(head.y - tail.y, head.x - tail.x) * 180) / Math.PI;
   return (
-    <div class="message-arrow" style={{ color: `var(--kind-${groupOf(message.kind)})` }} aria-hidden="true">
+    <div class="message-arrow" style={{ color: `var(--kind-${messageGroupOf(message.kind)})` }} aria-hidden="true">
       <svg width={layout.width} height={layout.height} aria-hidden="true">
         <polyline points={route.map(({ x, y }) => `${x},${y}`).join(' ')} />
         <path d="M-9-10 11 0-9 10z" transform={`translate(${head.x} ${head.y}) rotate(${degrees})`} />
       </svg>
       <div style={boxStyle(senderCard)}>
-        <span class={`swatch-${groupOf(message.kind)}`}>{message.kind}</span>
+        <span class={`swatch-${messageGroupOf(message.kind)}`}>{message.kind}</span>
       </div>
       <div class="message-receiver" style={boxStyle(to)} />
     </div>

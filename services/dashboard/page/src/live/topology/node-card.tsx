@@ -10,9 +10,9 @@ export function ComponentCard(props: {
   readonly card: Card;
   readonly selected: boolean;
   readonly select: (selection: string) => void;
-  readonly hover: (name: string) => void;
+  readonly onHover: (name: string) => void;
 }) {
-  const { position, card, selected, select, hover } = props;
+  const { position, card, selected, select, onHover } = props;
   return (
     <li style={boxStyle(position)}>
       <button
@@ -21,8 +21,8 @@ export function ComponentCard(props: {
         aria-pressed={selected}
         data-component={position.name}
         title={position.name}
-        onPointerEnter={() => hover(position.name)}
-        onPointerLeave={() => hover('')}
+        onPointerEnter={() => onHover(position.name)}
+        onPointerLeave={() => onHover('')}
         onClick={() => select(position.name)}
       >
         <span class="node-name">{card.title}</span>

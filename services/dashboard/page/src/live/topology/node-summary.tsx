@@ -22,7 +22,7 @@ export function NodeSummary({ placement: { nodes, pods } }: { readonly placement
   return (
     <ul class="node-summary card" aria-label="Nodes and pods">
       {sorted.slice(0, nodesMax).map(({ name, ready }) => {
-        const hosted = pods.filter(({ node }) => node === name).sort((a, b) => rank(a) - rank(b));
+        const nodePods = pods.filter(({ node }) => node === name).sort((a, b) => rank(a) - rank(b));
         const [tone, status] = !ready
           ? ['bad', 'NotReady']
           : isDown(name)
@@ -33,9 +33,9 @@ export function NodeSummary({ placement: { nodes, pods } }: { readonly placement
             <p>
               <strong>{name}</strong>
               <span class={`badge badge-${tone}`}>{status}</span>
-              <a href={`#/objects/pods?q=${encodeURIComponent(name)}`}>{pluralize(hosted.length, 'pod')}</a>
+              <a href={`#/objects/pods?q=${encodeURIComponent(name)}`}>{pluralize(nodePods.length, 'pod')}</a>
             </p>
-            {hosted.slice(0, podsMax).map((pod) => (
+            {nodePods.slice(0, podsMax).map((pod) => (
               <Pod key={pod.uid} pod={pod} look="wide" isLost={!ready} isUnconfirmed={isDown(name)} />
             ))}
           </li>

@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { drawnRows, ingressCard, type Row, buildRows, serviceCard, sliceCard } from '../../model/application.js';
+import { filterAndLimitRows, ingressCard, type Row, buildRows, serviceCard, sliceCard } from '../../model/application.js';
 import { otherNodes } from '../../model/layout.js';
 import { type PodMove, PodMoves } from '../../model/pod-places.js';
 import type { Scene } from '../../model/scene.js';
@@ -90,7 +90,7 @@ export function usePlacement(componentNames: readonly string[], show: Scene['sho
       foreignNodes,
       boxOf,
       show,
-      ...drawnRows(buildRows({ services, ingresses, slices, pods }, show), filter),
+      ...filterAndLimitRows(buildRows({ services, ingresses, slices, pods }, show), filter),
       unscheduled: loads.get('')?.pods ?? [],
       pods,
       moves,

@@ -30,7 +30,7 @@ interface PlaneProps {
   /** Calls the listener with each flow, until the returned function is called. */
   readonly onFlow: (listener: (flows: readonly Flow[]) => void) => () => void;
   readonly links: readonly LinkRate[];
-  readonly hidden: ReadonlySet<MessageGroup>;
+  readonly hiddenGroups: ReadonlySet<MessageGroup>;
   readonly selected: string;
   readonly select: (selection: string) => void;
 }
@@ -54,29 +54,29 @@ const isDrawnElsewhere = (key: string) => /load-balancer|^client\|dns/.test(key)
 
 /** Maintains the canvas with its links and flows. */
 function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number) {
-  const { componentNames, faults, onFlow, links, hidden, selected } = props;
+  const { componentNames, faults, onFlow, links, hiddenGroups, selected } = props;
   const canvas = useRef<HTMLCanvasElement>(null);
-  const drawing = useRef<FlowCanvas | undefined>(undefined);
+  const flowCanvas = useRef<FlowCanvas | undefined>(undefined);
   useLayoutEffect(() => {
     const element = canvas.current;
     const context = element?.getContext('2d');
     if (element === null || context === null || context === undefined) return;
     const clock = props.placement === undefined ? recordingClock : liveClock;
-    const flow = new FlowCanvas(element, context, clock);
-    drawing.current = flow;
-    const stopFlow = onFlow((flows) => flow.flow(flows));
-    const stopTheme = effectiveTheme.subscribe(() => requestAnimationFrame(() => flow.recolour()));
+    const newCanvas = new FlowCanvas(element, context, clock);
+    flowCanvas.current = newCanvas;
+    const stopFlow = onFlow((flows) => newCanvas.addFlows(flows));
+    const stopTheme = effectiveTheme.subscribe(() => requestAnimationFrame(() => newCanvas.recolour()));
     // scripts/measurements/dashboard.mjs reads the number of drawn frames, which is not exposed otherwise.
-    Object.defineProperty(element, 'framesDrawn', { get: () => flow.frames });
+    Object.defineProperty(element, 'framesDrawn', { get: () => newCanvas.framesDrawn });
     return () => {
       stopFlow();
       stopTheme();
-      flow.stop();
+      newCanvas.stop();
     };
   }, []);
   // The links must move in the same frame as the cards.
   useLayoutEffect(() => {
-    if (layout !== undefined) drawing.current?.setLayout(layout, scale);
+    if (layout !== undefined) flowCanvas.current?.setLayout(layout, scale);
   }, [layout, scale]);
   const downNames = props.states
     .filter(({ state }) => state !== 'running' && state !== 'starting')
@@ -97,31 +97,31 @@ function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number
         .filter((link) => link.perSecond > 0 && shouldDraw(link) && !isAbsent(link.a) && !isAbsent(link.b))
         .map(({ key }) => key),
     );
-    const drawn = [...new Set([...busyKeys, ...planned])].map((key) => ({
+    const drawnLinks = [...new Set([...busyKeys, ...planned])].map((key) => ({
       key,
       look: brokenKeys.has(key) ? ('faulty' as const) : busyKeys.has(key) ? ('busy' as const) : ('quiet' as const),
     }));
-    drawing.current?.show(drawn, { selected, hidden });
-  }, [links, selected, hidden, faults, planned, downNames]);
-  return { canvas, drawing };
+    flowCanvas.current?.show(drawnLinks, { selected, hiddenGroups });
+  }, [links, selected, hiddenGroups, faults, planned, downNames]);
+  return { canvas, drawing: flowCanvas };
 }
 
 /** The diagram: machines with their pods, a canvas with the links, and a button for each component. */
 export function Plane(props: PlaneProps) {
   const { componentNames, states, members, placement, selected, select } = props;
-  const frame = useRef<HTMLDivElement>(null);
-  const size = useSize(frame);
-  const down = states.filter(({ state }) => state === 'down' || state === 'silent').map(({ name }) => name);
-  const { chart, scale } = useChart(componentNames, placement, size, down);
+  const frameRef = useRef<HTMLDivElement>(null);
+  const size = useSize(frameRef);
+  const downComponents = states.filter(({ state }) => state === 'down' || state === 'silent').map(({ name }) => name);
+  const { chart, scale } = useChart(componentNames, placement, size, downComponents);
   const layout = chart?.layout;
   const height = Math.floor((layout?.height ?? 0) * scale);
-  const { canvas, drawing } = useDiagram(props, layout, scale);
-  const linkAt = (event: MouseEvent) => drawing.current?.linkAt(event.offsetX, event.offsetY);
+  const { canvas, drawing: flowCanvas } = useDiagram(props, layout, scale);
+  const linkAt = (event: MouseEvent) => flowCanvas.current?.linkAt(event.offsetX, event.offsetY);
   const stateOf = new Map(states.map((state) => [state.name, state]));
   const getCard = (name: string) => buildCard(name, stateOf.get(name), members);
   const scaled = { transform: `scale(${scale})` };
   return (
-    <div class={`plane card ${scale < smallScale ? 'plane-small' : ''}`} ref={frame}>
+    <div class={`plane card ${scale < smallScale ? 'plane-small' : ''}`} ref={frameRef}>
       {layout?.places.size === 0 && layout.machines.length === 0 ? (
         <p class="plane-empty">{placement?.placeholder ?? 'No pods yet'}</p>
       ) : null}
@@ -140,10 +140,10 @@ export function Plane(props: PlaneProps) {
           ref={canvas}
           onMouseMove={(event) => {
             const key = linkAt(event);
-            drawing.current?.hover(key ?? '');
+            flowCanvas.current?.hover(key ?? '');
             event.currentTarget.style.cursor = key === undefined ? 'default' : 'pointer';
           }}
-          onMouseLeave={() => drawing.current?.hover('')}
+          onMouseLeave={() => flowCanvas.current?.hover('')}
           onClick={(event) => {
             const key = linkAt(event);
             if (key !== undefined) select(key);
@@ -175,7 +175,7 @@ export function Plane(props: PlaneProps) {
               card={getCard(place.name)}
               selected={selected === place.name}
               select={select}
-              hover={(name) => drawing.current?.hover(name)}
+              onHover={(name) => flowCanvas.current?.hover(name)}
             />
           ))}
         </ul>

@@ -2,11 +2,11 @@ import { animationNowMs } from '../../cluster-clock.js';
 import { otherNodes } from '../../model/layout.js';
 import type { PodMove } from '../../model/pod-places.js';
 
-const flightMs = 1_800;
+const animationMs = 1_800;
 const arcHeight = 26;
 const staggerMs = 140;
 /** The maximum number of simultaneous animations. Further replacement pods appear without animation. */
-const flightsMax = 40;
+const animationsMax = 40;
 const markMs = 4_000;
 
 /**
@@ -14,27 +14,27 @@ const markMs = 4_000;
  * moves, because the node's box would clip the original. If the user prefers reduced motion, the replacement
  * is only highlighted.
  */
-export function flyPods(root: HTMLElement, moves: readonly PodMove[]): void {
+export function animatePodMoves(root: HTMLElement, moves: readonly PodMove[]): void {
   const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
-  const find = (attribute: string, value: string) =>
+  const findByAttribute = (attribute: string, value: string) =>
     root.querySelector<HTMLElement>(`[${attribute}="${CSS.escape(value)}"]`);
-  moves.slice(0, flightsMax).forEach(({ from, to }, index) => {
-    const target = find('data-pod', to.uid);
+  moves.slice(0, animationsMax).forEach(({ from, to }, index) => {
+    const target = findByAttribute('data-pod', to.uid);
     const origin =
-      find('data-pod', from.uid) ?? find('data-machine', from.node) ?? find('data-machine', otherNodes);
+      findByAttribute('data-pod', from.uid) ?? findByAttribute('data-machine', from.node) ?? findByAttribute('data-machine', otherNodes);
     if (target === null || origin === null) return;
     target.dataset.replaces = from.name;
-    setTimeout(() => delete target.dataset.replaces, markMs + (reducedMotion ? 0 : flightMs));
+    setTimeout(() => delete target.dataset.replaces, markMs + (reducedMotion ? 0 : animationMs));
     if (!reducedMotion)
-      fly(root, { origin, target, label: to.workload, delayMs: Math.min(index, 10) * staggerMs });
+      animateMove(root, { origin, target, label: to.workload, delayMs: Math.min(index, 10) * staggerMs });
   });
 }
 
-function fly(
+function animateMove(
   root: HTMLElement,
-  flight: { origin: HTMLElement; target: HTMLElement; label: string; delayMs: number },
+  move: { origin: HTMLElement; target: HTMLElement; label: string; delayMs: number },
 ): void {
-  const { origin, target, label, delayMs } = flight;
+  const { origin, target, label, delayMs } = move;
   const movingCopy = document.createElement('span');
   movingCopy.className = 'pod-flight';
   movingCopy.textContent = label;
@@ -45,17 +45,17 @@ function fly(
   const startMs = animationNowMs() + delayMs;
   // The target is measured in each frame, because further replacements push it aside.
   const drawFrame = () => {
-    const progress = Math.max(0, (animationNowMs() - startMs) / flightMs);
+    const progress = Math.max(0, (animationNowMs() - startMs) / animationMs);
     if (progress >= 1 || !target.isConnected) {
       target.style.visibility = '';
       movingCopy.remove();
       return;
     }
     const end = centreOf(target, root);
-    const eased = (1 - Math.cos(Math.PI * progress)) / 2;
-    const lift = Math.sin(Math.PI * eased);
-    const x = start.x + (end.x - start.x) * eased;
-    const y = start.y + (end.y - start.y) * eased - arcHeight * lift;
+    const easedProgress = (1 - Math.cos(Math.PI * progress)) / 2;
+    const lift = Math.sin(Math.PI * easedProgress);
+    const x = start.x + (end.x - start.x) * easedProgress;
+    const y = start.y + (end.y - start.y) * easedProgress - arcHeight * lift;
     movingCopy.style.transform = `translate(${x}px, ${y}px) translate(-50%, -50%) scale(${0.9 + 0.5 * lift})`;
     requestAnimationFrame(drawFrame);
   };
@@ -63,6 +63,6 @@ function fly(
 }
 
 function centreOf(element: Element, root: Element): { x: number; y: number } {
-  const [{ x, y, width, height }, frame] = [element.getBoundingClientRect(), root.getBoundingClientRect()];
-  return { x: x + width / 2 - frame.x, y: y + height / 2 - frame.y };
+  const [{ x, y, width, height }, rootRect] = [element.getBoundingClientRect(), root.getBoundingClientRect()];
+  return { x: x + width / 2 - rootRect.x, y: y + height / 2 - rootRect.y };
 }

@@ -35,7 +35,7 @@ export function PodLinks(props: {
   readonly select: (selection: string) => void;
 }) {
   const { chart, pods, select } = props;
-  useEffect(followFlows, []);
+  useEffect(pollFlows, []);
   const flows = observedFlows.value;
   const networkFaults = useMemo(
     () => activePodCuts(activeFaults.value, pods, labelMatcher),
@@ -97,7 +97,7 @@ function unresponsivePodOf(connection: Connection): string[] {
   return isUnresponsive ? [`${service.split('/')[0]}/${attempts.at(-1)?.name}`] : [];
 }
 
-function followFlows(): () => void {
+function pollFlows(): () => void {
   const unmounted = new AbortController();
   const refresh = async () => {
     // Skip polling for an in-browser cluster, whose simulated pods have no kernel sockets.

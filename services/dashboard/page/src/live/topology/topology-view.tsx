@@ -22,7 +22,7 @@ import { onDemand } from './on-demand.js';
 import { type Placement, usePlacement } from './placement.js';
 import { Plane } from './plane.js';
 import { Pod } from './pod.js';
-import { flyPods } from './pod-flights.js';
+import { animatePodMoves } from './pod-flights.js';
 import { scene } from './scene.js';
 
 const ratesMs = 500;
@@ -33,7 +33,7 @@ const allLinksSelection = 'links';
 /** With this many rows, the view offers to filter them. */
 const filterRowsMin = 8;
 const applicationParts = ['pods', 'services', 'ingresses', 'kubelet', 'kube-proxy', 'load-balancer'];
-const Details = onDemand(async () => (await import('./details.js')).Details);
+const Details = onDemand(async () => (await import('./details.js')).DetailsPanel);
 const ElectionDiagram = onDemand(async () => (await import('../raft/election-diagram.js')).ElectionDiagram);
 const NodeSummary = onDemand(async () => (await import('./node-summary.js')).NodeSummary);
 const ConnectionsStrip = onDemand(async () => (await import('./connections-strip.js')).ConnectionsStrip);
@@ -52,7 +52,7 @@ onFlow((flows) => {
  * a flex column of any width.
  */
 export default function TopologyView() {
-  const hidden = useSignal<ReadonlySet<MessageGroup>>(new Set());
+  const hiddenGroups = useSignal<ReadonlySet<MessageGroup>>(new Set());
   useEffect(subscribeToChaos, []);
   useCapture();
   const joined = useComputed(() => components.value.map(({ name }) => name).join()).value;
@@ -60,12 +60,12 @@ export default function TopologyView() {
   const links = useLinks(componentNames);
   const members = useMemo(() => raftHistory.membersAt(Number.POSITIVE_INFINITY), [raftChanges.value]);
   const { query } = route.value;
-  const guided = scene.value.show;
-  const show = guided ?? (query.get('show') === 'application' ? applicationParts : undefined);
-  const placement = usePlacement(componentNames, show, guided ? '' : (query.get('filter') ?? ''));
+  const guideParts = scene.value.show;
+  const show = guideParts ?? (query.get('show') === 'application' ? applicationParts : undefined);
+  const placement = usePlacement(componentNames, show, guideParts ? '' : (query.get('filter') ?? ''));
   const main = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
-    if (main.current !== null) flyPods(main.current, placement.moves);
+    if (main.current !== null) animatePodMoves(main.current, placement.moves);
   }, [placement.moves]);
   const selected = query.get('select') ?? '';
   const select = (selection: string) => setQuery({ select: selection === selected ? undefined : selection });
@@ -74,8 +74,8 @@ export default function TopologyView() {
     <div class="topology">
       <header class="view-head">
         <h1>Topology</h1>
-        {guided ? null : <DiagramFilters placement={placement} />}
-        <CollapsibleFilters values={[...hidden.value]}>
+        {guideParts ? null : <DiagramFilters placement={placement} />}
+        <CollapsibleFilters values={[...hiddenGroups.value]}>
           {show ? null : (
             <button
               type="button"
@@ -89,8 +89,8 @@ export default function TopologyView() {
           )}
           <Legend
             show={show}
-            hidden={hidden.value}
-            toggle={(group) => (hidden.value = toggled(hidden.value, group))}
+            hiddenGroups={hiddenGroups.value}
+            toggle={(group) => (hiddenGroups.value = toggled(hiddenGroups.value, group))}
           />
         </CollapsibleFilters>
         <Problems error={placement.error} />
@@ -102,8 +102,8 @@ export default function TopologyView() {
             <div class="plane card">
               <div class="loading" aria-busy="true" />
             </div>
-          ) : guided?.join() === 'etcd-raft' ? (
-            <ElectionDiagram selected={selected} select={select} showsMessages={!hidden.value.has('raft')} />
+          ) : guideParts?.join() === 'etcd-raft' ? (
+            <ElectionDiagram selected={selected} select={select} showsMessages={!hiddenGroups.value.has('raft')} />
           ) : (
             <Plane
               componentNames={componentNames}
@@ -113,7 +113,7 @@ export default function TopologyView() {
               faults={activeFaults.value}
               onFlow={onFlow}
               links={links}
-              hidden={hidden.value}
+              hiddenGroups={hiddenGroups.value}
               selected={selected}
               select={select}
             />
@@ -130,7 +130,7 @@ export default function TopologyView() {
         {connections.value.length > 0 && placement.rows.some(({ headers }) => headers.length > 0) ? (
           <ConnectionsStrip select={select} />
         ) : null}
-        {shows(guided, ['etcd-raft']) ? <ActivityStrip /> : null}
+        {shows(guideParts, ['etcd-raft']) ? <ActivityStrip /> : null}
       </div>
     </div>
   );
@@ -148,8 +148,8 @@ function useLinks(componentNames: readonly string[]): readonly LinkRate[] {
   const planned = useMemo(() => plannedLinks(componentNames), [componentNames]);
   return useMemo(() => {
     // Leave out the dashboard's own server and the messages that it receives.
-    const drawn = new Set([clientName, ...componentNames]);
-    const used = measured.value.filter(({ a, b }) => drawn.has(a) && drawn.has(b));
+    const drawnNames = new Set([clientName, ...componentNames]);
+    const used = measured.value.filter(({ a, b }) => drawnNames.has(a) && drawnNames.has(b));
     const usedKeys = new Set(used.map(({ key }) => key));
     const unused = [...planned]
       .filter((key) => !usedKeys.has(key))
@@ -249,7 +249,7 @@ const requiredComponents: Readonly<Record<MessageGroup, readonly string[]>> = {
 
 function Legend(props: {
   readonly show: Scene['show'];
-  readonly hidden: ReadonlySet<MessageGroup>;
+  readonly hiddenGroups: ReadonlySet<MessageGroup>;
   readonly toggle: (group: MessageGroup) => void;
 }) {
   const isShown = (kind: string) => props.show?.some((part) => part.startsWith(kind)) ?? true;
@@ -261,7 +261,7 @@ function Legend(props: {
           <button
             type="button"
             key={group}
-            aria-pressed={!props.hidden.has(group)}
+            aria-pressed={!props.hiddenGroups.has(group)}
             onClick={() => props.toggle(group)}
           >
             <span class={`swatch swatch-${group}`} aria-hidden="true" />

@@ -24,12 +24,12 @@ export function TrafficLayer(props: {
   const { chart, selected, select } = props;
   const ways = useMemo(() => memoizeRoutes(chart), [chart]);
   const openConnection = ({ id }: Connection) => select(`connection/${id}`);
-  const frame = useRef<HTMLDivElement>(null);
+  const dotLayerRef = useRef<HTMLDivElement>(null);
   const latest = useRef({ ways, selected, open: openConnection });
   latest.current = { ways, selected, open: openConnection };
   useEffect(() => {
-    if (frame.current === null) return;
-    const dots = new ConnectionDots(frame.current, (connection) => latest.current.open(connection));
+    if (dotLayerRef.current === null) return;
+    const dots = new ConnectionDots(dotLayerRef.current, (connection) => latest.current.open(connection));
     const stop = newConnections.subscribe((reported) => {
       const visibleConnections = reported.filter(isSelectedBy(latest.current.selected));
       dots.add(
@@ -75,7 +75,7 @@ export function TrafficLayer(props: {
           d={ordered.map(({ isFailed, arrowheads }) => (isFailed ? '' : arrowheads)).join('')}
         />
       </svg>
-      <div ref={frame} aria-hidden="true" />
+      <div ref={dotLayerRef} aria-hidden="true" />
       {[...marks].map(([key, { x, y, connection }]) => (
         <button
           type="button"

@@ -1,7 +1,7 @@
 import { useMemo } from 'preact/hooks';
 import type { Size } from '../../model/boxes.js';
 import { type Chart, buildChart, shapeOf } from '../../model/chart.js';
-import { fittedLayout, showsNodes } from '../../model/layout.js';
+import { fitLayout, showsNodes } from '../../model/layout.js';
 import { noMachine } from '../../model/machine-layout.js';
 import type { PodCell } from '../../objects/model/pods.js';
 import type { Placement } from './placement.js';
@@ -14,7 +14,7 @@ export function useChart(
   componentNames: readonly string[],
   placement: Placement | undefined,
   frame: Size,
-  down: readonly string[],
+  downComponents: readonly string[],
 ): { chart: Chart | undefined; scale: number } {
   const { rows, show, hasOtherNodes = false, foreignNodes = [] } = placement ?? {};
   const hasNodes = showsNodes(show);
@@ -25,13 +25,13 @@ export function useChart(
   );
   const hasVisitors = rows?.some(({ headers }) => headers.some(({ kind }) => kind !== 'workload')) ?? false;
   const contents = { names: componentNames, show, rows: shapes, hasVisitors, hasOtherNodes, foreignNodes };
-  const fitted = useMemo(
-    () => (frame.width > 0 ? fittedLayout(contents, frame) : undefined),
+  const scaledLayout = useMemo(
+    () => (frame.width > 0 ? fitLayout(contents, frame) : undefined),
     [frame, JSON.stringify(contents)],
   );
   const chart = useMemo(
-    () => fitted && buildChart(fitted.layout, rows ?? [], machineOf, down),
-    [fitted, placement, down.join()],
+    () => scaledLayout && buildChart(scaledLayout.layout, rows ?? [], machineOf, downComponents),
+    [scaledLayout, placement, downComponents.join()],
   );
-  return { chart, scale: fitted?.scale ?? 1 };
+  return { chart, scale: scaledLayout?.scale ?? 1 };
 }

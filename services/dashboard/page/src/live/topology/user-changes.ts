@@ -3,7 +3,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { foldRepeats } from '../../model/folding.js';
+import { collapseRepeats } from '../../model/folding.js';
 import type { ActivityEntry } from '../../model/happening.js';
 import { activityEntryOf } from '../../model/happenings.js';
 import { poll } from '../../objects/clock.js';
@@ -33,13 +33,13 @@ export function useUserChanges(): readonly ActivityEntry[] {
       try {
         const changeList = await queryHistory<ChangeList>('changes', query);
         query = { ...query, after: changeList.position };
-        const fresh = changeList.changes.filter(({ revision }) => !seenRevisions.includes(revision));
-        if (fresh.length === 0) return;
-        seenRevisions = [...seenRevisions, ...fresh.map(({ revision }) => revision)].slice(
+        const newChanges = changeList.changes.filter(({ revision }) => !seenRevisions.includes(revision));
+        if (newChanges.length === 0) return;
+        seenRevisions = [...seenRevisions, ...newChanges.map(({ revision }) => revision)].slice(
           -changesPerPollMax,
         );
-        const newEntries = fresh.map((change) => activityEntryOf(change, session.peek()?.user)).reverse();
-        changes.value = foldRepeats([...newEntries, ...changes.peek()]).slice(0, entriesMax);
+        const newEntries = newChanges.map((change) => activityEntryOf(change, session.peek()?.user)).reverse();
+        changes.value = collapseRepeats([...newEntries, ...changes.peek()]).slice(0, entriesMax);
       } catch (error) {
         // Ignore request errors: the adjacent incident list already reports when the history service is
         // unavailable.

@@ -34,15 +34,15 @@ export function SequenceDiagram(props: {
   readonly selectSpan: (span: SpanRecord) => void;
 }) {
   const { nodes, startMs, selectedSpan, selectSpan } = props;
-  const frame = useRef<HTMLDivElement>(null);
-  const room = useSize(frame).width - timeWidth;
+  const frameRef = useRef<HTMLDivElement>(null);
+  const room = useSize(frameRef).width - timeWidth;
   const { lanes, arrows } = sequenceOf(nodes);
   const laneWidth = Math.min(laneWidthMax, Math.max(laneWidthMin, room / lanes.length));
   const x = (name: string) => timeWidth + (lanes.indexOf(name) + 0.5) * laneWidth;
   const rows = layOutRows(arrows.slice(0, arrowsMax));
   const [width, height] = [timeWidth + lanes.length * laneWidth, (rows.at(-1)?.y ?? 0) + 20];
   return (
-    <div class="card sequence" ref={frame}>
+    <div class="card sequence" ref={frameRef}>
       <div class="sequence-lanes" style={{ width: `${width}px` }}>
         {lanes.map((name) => (
           <span key={name} style={{ left: `${x(name)}px` }}>

@@ -4,12 +4,12 @@ import type { ComponentChildren } from 'preact';
 import { ApiError, patch, sampledTraceparent } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { useHistoryQuery } from '../../incidents/use-history-query.js';
-import { foldTraces } from '../../model/folding.js';
+import { groupTraces } from '../../model/folding.js';
 import { durationText } from '../../model/format.js';
-import { groupOf } from '../../model/kinds.js';
+import { messageGroupOf } from '../../model/kinds.js';
 import { objectOfPath } from '../../model/trace-layout.js';
 import { momentText } from '../../objects/model/history.js';
-import { go, link, route, setQuery } from '../../router.js';
+import { navigate, link, route, setQuery } from '../../router.js';
 import { Checkbox } from '../../ui/check.js';
 import { CollapsibleFilters } from '../../ui/collapsible-filters.js';
 import { Notice } from '../../ui/notice.js';
@@ -17,7 +17,7 @@ import { UntilField } from '../../ui/until-field.js';
 
 const refreshMs = 2_000;
 
-const example = {
+const exampleDeployment = {
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'traced', namespace: 'default' },
@@ -121,7 +121,7 @@ function TraceTable({ traces }: { readonly traces: readonly TraceSummary[] }) {
           </tr>
         </thead>
         <tbody>
-          {[...foldTraces(traces)].map(([key, group]) => (
+          {[...groupTraces(traces)].map(([key, group]) => (
             <TraceGroup key={key} traces={group} />
           ))}
         </tbody>
@@ -177,7 +177,7 @@ function TraceRow({
         {children}
         <a href={link('/traces', traceId)} title={`${name} ${subject}`}>
           <span
-            class={`swatch swatch-${request === undefined ? groupOf(name) : 'request'}`}
+            class={`swatch swatch-${request === undefined ? messageGroupOf(name) : 'request'}`}
             aria-hidden="true"
           />
           <strong>{name}</strong> {subject}
@@ -211,15 +211,15 @@ function TraceApply() {
     try {
       const now = new Date(clusterNowMs()).toISOString();
       const annotations = { 'kubectl.kubernetes.io/restartedAt': now };
-      const { template } = example.spec;
+      const { template } = exampleDeployment.spec;
       const traced = {
-        ...example,
-        spec: { ...example.spec, template: { ...template, metadata: { ...template.metadata, annotations } } },
+        ...exampleDeployment,
+        spec: { ...exampleDeployment.spec, template: { ...template, metadata: { ...template.metadata, annotations } } },
       };
       await patch('/apis/apps/v1/namespaces/default/deployments/traced', 'apply', JSON.stringify(traced), {
         traceparent,
       });
-      go(link('/traces', traceId));
+      navigate(link('/traces', traceId));
     } catch (failure) {
       if (!(failure instanceof ApiError) && !(failure instanceof TypeError)) throw failure;
       error.value = failure.message;

@@ -55,12 +55,12 @@ export function kindOfSources(filter: LogFilter): LogFilter['of'] {
 const ignoreCase = '(?i)';
 
 /** Returns the regular expression that finds a text, ignoring case. */
-export function grepOf(text: string): string {
+export function toSearchPattern(text: string): string {
   return text === '' ? '' : `${ignoreCase}${text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}`;
 }
 
-/** The reverse of `grepOf`. Returns undefined for other regular expressions. */
+/** The reverse of `toSearchPattern`. Returns undefined for other regular expressions. */
 export function plainTextOf(grep = ''): string | undefined {
   const text = grep.slice(ignoreCase.length).replace(/\\(.)/gs, '$1');
-  return grepOf(text) === grep ? text : undefined;
+  return toSearchPattern(text) === grep ? text : undefined;
 }

@@ -6,7 +6,7 @@ export type LogHistogram = NonNullable<LogResponse['histogram']>;
 export const targetBucketCount = 90;
 const bucketsMax = 2 * targetBucketCount;
 
-export function endOf({ fromMs, bucketMs, counts }: LogHistogram): number {
+export function histogramEndMs({ fromMs, bucketMs, counts }: LogHistogram): number {
   return fromMs + bucketMs * counts.length;
 }
 

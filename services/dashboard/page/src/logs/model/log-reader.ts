@@ -38,16 +38,16 @@ export class LogReader {
       const period = { sinceMs: Math.max(0, Math.floor(Math.min(fromMs, untilMs - targetBucketCount))), untilMs };
       return (await this.#queryLogs({ ...period, limit: 1, buckets: targetBucketCount })).histogram;
     };
-    const firstMs = this.log?.firstLineMs ?? untilMs - defaultHistogramSpanMs;
+    const firstLineAtMs = this.log?.firstLineMs ?? untilMs - defaultHistogramSpanMs;
     const isGuessed = sinceMs === undefined && this.log?.hasOlder === true;
     let histogram = await countSince(
-      sinceMs ?? (isGuessed ? Math.min(firstMs, untilMs - defaultHistogramSpanMs) : firstMs),
+      sinceMs ?? (isGuessed ? Math.min(firstLineAtMs, untilMs - defaultHistogramSpanMs) : firstLineAtMs),
     );
     // If the estimated start leaves more than a third of the buckets empty, query again from the first
     // non-empty bucket.
-    const empty = histogram?.counts.findIndex((count) => count > 0) ?? 0;
-    if (isGuessed && histogram !== undefined && empty > targetBucketCount / 3)
-      histogram = await countSince(histogram.fromMs + empty * histogram.bucketMs);
+    const leadingEmptyBuckets = histogram?.counts.findIndex((count) => count > 0) ?? 0;
+    if (isGuessed && histogram !== undefined && leadingEmptyBuckets > targetBucketCount / 3)
+      histogram = await countSince(histogram.fromMs + leadingEmptyBuckets * histogram.bucketMs);
     this.histogram = histogram;
     this.#countedUntilMs = untilMs;
   }

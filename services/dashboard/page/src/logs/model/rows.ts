@@ -16,7 +16,7 @@ export class LogRows {
   /** Gaps that precede the first line. They are held back until older lines are loaded. */
   #earlierGaps: readonly Gap[] = [];
   #older: string | undefined;
-  #hasDropped = false;
+  #hasEvictedRows = false;
 
   constructor(max: number, firstResponse: LogResponse) {
     this.#max = max;
@@ -33,7 +33,7 @@ export class LogRows {
   }
 
   get hasOlder(): boolean {
-    return this.#older !== undefined || this.#hasDropped;
+    return this.#older !== undefined || this.#hasEvictedRows;
   }
 
   /**
@@ -41,7 +41,7 @@ export class LogRows {
    * reached.
    */
   get olderCursor(): string | undefined {
-    return this.#hasDropped || this.#rows.length >= this.#max ? undefined : this.#older;
+    return this.#hasEvictedRows || this.#rows.length >= this.#max ? undefined : this.#older;
   }
 
   get firstLineMs(): number | undefined {
@@ -65,10 +65,10 @@ export class LogRows {
   addNewer({ lines, gaps }: LogResponse): boolean {
     const newRows = withGaps(lines, this.#seenGaps.add(gaps));
     if (newRows.length === 0) return false;
-    const dropped = Math.max(0, this.#rows.length + newRows.length - this.#max);
-    this.#rows = [...this.#rows, ...newRows].slice(dropped);
-    this.#firstNumber += dropped;
-    this.#hasDropped ||= dropped > 0;
+    const droppedCount = Math.max(0, this.#rows.length + newRows.length - this.#max);
+    this.#rows = [...this.#rows, ...newRows].slice(droppedCount);
+    this.#firstNumber += droppedCount;
+    this.#hasEvictedRows ||= droppedCount > 0;
     return true;
   }
 }
@@ -82,7 +82,7 @@ export interface ReadableLine {
 
 /** Turns a component's JSON into `message name=value ...`, and removes a container's colour codes. */
 export function formatLogLine(line: LogLine): ReadableLine {
-  const fields = line.component === undefined ? undefined : fieldsOf(line.text);
+  const fields = line.component === undefined ? undefined : parseLogFields(line.text);
   if (fields === undefined)
     return { text: `${stripAnsiCodes(line.text)}${line.partial ? ' [continues]' : ''}` };
   const {
@@ -102,7 +102,7 @@ export function formatLogLine(line: LogLine): ReadableLine {
   return { level: String(level), text: `${words.join(' ')}${stack}` };
 }
 
-function fieldsOf(text: string): Record<string, unknown> | undefined {
+function parseLogFields(text: string): Record<string, unknown> | undefined {
   try {
     const fields = propertiesOf(JSON.parse(text));
     return 'level' in fields ? fields : undefined;

@@ -11,7 +11,7 @@ import { ApiError, json } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { queryHistory } from '../../past.js';
 import { Notice } from '../../ui/notice.js';
-import { authorOf, changeKey, historyText, momentText } from '../model/history.js';
+import { authorOf, changeKey, formatObjectYaml, momentText } from '../model/history.js';
 import { Age, ErrorNotice, Spinner } from '../parts.js';
 import { objectLink } from '../places.js';
 import { DiffText, YamlText } from '../text-views.js';
@@ -133,7 +133,7 @@ const typeTones: Readonly<Record<Change['type'], string>> = {
 
 function PairText({ pair: { before, after }, whole }: { readonly pair: StatePair; readonly whole: boolean }) {
   if (!whole && before !== undefined && after !== undefined)
-    return <DiffText before={historyText(before.object, false)} after={historyText(after.object, false)} />;
+    return <DiffText before={formatObjectYaml(before.object, false)} after={formatObjectYaml(after.object, false)} />;
   const shownObject = after?.object ?? before?.object;
   return (
     <>
@@ -146,7 +146,7 @@ function PairText({ pair: { before, after }, whole }: { readonly pair: StatePair
       {after !== undefined && after.object === undefined && shownObject !== undefined ? (
         <p class="o-note">The object was deleted. This is its last state.</p>
       ) : null}
-      {shownObject === undefined ? null : <YamlText text={historyText(shownObject, true)} />}
+      {shownObject === undefined ? null : <YamlText text={formatObjectYaml(shownObject, true)} />}
     </>
   );
 }

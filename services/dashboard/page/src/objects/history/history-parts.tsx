@@ -101,13 +101,13 @@ function Histogram({
   readonly selectedMs: number;
 }) {
   const bars = useMemo(() => buildBars(changes, barCount), [changes]);
-  const highest = Math.max(...bars.map(({ created, updated, deleted }) => created + updated + deleted));
+  const highestCount = Math.max(...bars.map(({ created, updated, deleted }) => created + updated + deleted));
   const timeOf = (index: number) => momentText(changes.at(index)?.timeMs ?? 0, clusterNowMs()).slice(0, -4);
   return (
     <figure>
       <svg
         class="o-strip"
-        viewBox={`0 ${-highest} ${barCount} ${highest}`}
+        viewBox={`0 ${-highestCount} ${barCount} ${highestCount}`}
         preserveAspectRatio="none"
         aria-hidden="true"
       >
@@ -121,7 +121,7 @@ function Histogram({
       </svg>
       <figcaption class="o-strip-axis muted number">
         <span>{timeOf(0)}</span>
-        <span>up to {pluralize(highest, 'change')} per bar</span>
+        <span>up to {pluralize(highestCount, 'change')} per bar</span>
         <span>{timeOf(-1)}</span>
       </figcaption>
     </figure>
@@ -142,10 +142,10 @@ export function ChangeTable(props: {
 }) {
   const { changes, index, onMove } = props;
   const selectedRow = useRef<HTMLTableRowElement>(null);
-  const [expanded, setExpanded] = useState('');
+  const [expandedGroup, setExpanded] = useState('');
   useEffect(() => selectedRow.current?.scrollIntoView({ block: 'nearest' }), [index]);
   const isOneObject = new Set(changes.map(changeKey)).size === 1;
-  const allRows = buildChangeRows(changes, index, (group) => isOneObject || group === expanded);
+  const allRows = buildChangeRows(changes, index, (group) => isOneObject || group === expandedGroup);
   const middle = allRows.findIndex((row) => row.index === index);
   const rows = allRows.slice(Math.max(0, middle - rowsAround), middle + rowsAround + 1);
   return (
@@ -189,10 +189,10 @@ export function ChangeTable(props: {
                   <button
                     type="button"
                     class="badge number o-repeats"
-                    aria-expanded={group === expanded}
-                    onClick={() => setExpanded(group === expanded ? '' : group)}
+                    aria-expanded={group === expandedGroup}
+                    onClick={() => setExpanded(group === expandedGroup ? '' : group)}
                   >
-                    {group === expanded ? '▾' : '▸'} {count} times
+                    {group === expandedGroup ? '▾' : '▸'} {count} times
                   </button>
                 )}
                 <span class="muted">{change.kind}</span>{' '}

@@ -153,16 +153,16 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
 
 /** Shows how far back the history and the shown changes reach, and what is missing. */
 function HistoryCoverage({ page: { changes, more: omittedCount, oldestMs, gaps } }: { readonly page: ChangeList }) {
-  const dropped = gaps.reduce((sum, { count }) => sum + count, 0);
+  const droppedCount = gaps.reduce((sum, { count }) => sum + count, 0);
   const older = () => setQuery({ until: String(Math.ceil(changes[0]?.timeMs ?? 0)), at: '' });
   return (
     <p class="o-count">
       {oldestMs === undefined
         ? ''
         : `The history begins at ${momentText(oldestMs, clusterNowMs()).slice(0, -4)}. `}
-      {dropped === 0
+      {droppedCount === 0
         ? ''
-        : `The apiservers have dropped ${countText(dropped)} changes before they were stored. `}
+        : `The apiservers have dropped ${countText(droppedCount)} changes before they were stored. `}
       {omittedCount === 0 ? null : (
         <>
           {countText(changes.length)} changes are loaded.{' '}

@@ -37,7 +37,7 @@ function withoutNoise(object: JsonObject): JsonObject {
 }
 
 /** Formats an object as YAML, or '' if it does not exist. */
-export function historyText(object: JsonObject | undefined, includesAllFields: boolean): string {
+export function formatObjectYaml(object: JsonObject | undefined, includesAllFields: boolean): string {
   return object === undefined ? '' : yamlText(includesAllFields ? object : withoutNoise(object));
 }
 
@@ -109,9 +109,9 @@ export function buildBars(changes: readonly Change[], count: number): Bar[] {
 
 /** Returns the slider's position for a revision: the index of the last change at or before that revision. */
 export function indexAt(changes: readonly Change[], revision: number): number {
-  const exact = changes.findLastIndex((change) => change.revision === revision);
-  return exact >= 0
-    ? exact
+  const exactIndex = changes.findLastIndex((change) => change.revision === revision);
+  return exactIndex >= 0
+    ? exactIndex
     : Math.max(
         0,
         changes.findLastIndex((change) => change.revision < revision),

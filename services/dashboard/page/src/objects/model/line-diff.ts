@@ -23,7 +23,7 @@ export function diffLines(before: string, after: string): DiffLine[] {
   while (commonPrefix < a.length && commonPrefix < b.length && a[commonPrefix] === b[commonPrefix]) commonPrefix += 1;
   let tail = 0;
   while (tail < a.length - commonPrefix && tail < b.length - commonPrefix && a.at(-1 - tail) === b.at(-1 - tail)) tail += 1;
-  const middle = edits(a.slice(commonPrefix, a.length - tail), b.slice(commonPrefix, b.length - tail));
+  const middle = findShortestEdit(a.slice(commonPrefix, a.length - tail), b.slice(commonPrefix, b.length - tail));
   const lines: DiffLine[] = [];
   let indexA = 0;
   let indexB = 0;
@@ -59,7 +59,7 @@ function reachOn({ d, furthestX }: Reach, k: number): number {
 }
 
 /** Runs the Myers search. Stores the frontier of every round for `backtrack`. */
-function edits(a: readonly string[], b: readonly string[]): DiffLine['kind'][] {
+function findShortestEdit(a: readonly string[], b: readonly string[]): DiffLine['kind'][] {
   const replaceAll = (): DiffLine['kind'][] => [
     ...a.map(() => 'removed' as const),
     ...b.map(() => 'added' as const),
@@ -97,11 +97,11 @@ function backtrack(rounds: readonly Reach[], aLength: number, bLength: number): 
   let y = bLength;
   for (const [d, previousFrontier] of [...rounds.entries()].reverse()) {
     if (d === 0) break;
-    const down = isDown(previousFrontier, x - y, d);
-    const diagonal = x - y + (down ? 1 : -1);
+    const isAddition = isDown(previousFrontier, x - y, d);
+    const diagonal = x - y + (isAddition ? 1 : -1);
     const startX = reachOn(previousFrontier, diagonal);
-    for (const edgeX = down ? startX : startX + 1; x > edgeX; x -= 1) kinds.push('same');
-    kinds.push(down ? 'added' : 'removed');
+    for (const edgeX = isAddition ? startX : startX + 1; x > edgeX; x -= 1) kinds.push('same');
+    kinds.push(isAddition ? 'added' : 'removed');
     x = startX;
     y = startX - diagonal;
   }
@@ -109,27 +109,27 @@ function backtrack(rounds: readonly Reach[], aLength: number, bLength: number): 
   return kinds.reverse();
 }
 
-export type Folded = DiffLine | { readonly kind: 'folded'; readonly lines: number };
+export type FoldedDiffLine = DiffLine | { readonly kind: 'folded'; readonly lines: number };
 
 /**
  * Keeps the changed lines with `contextLines` lines of context, and replaces each run of remaining lines with
  * its line count.
  */
-export function fold(lines: readonly DiffLine[], contextLines: number): Folded[] {
+export function foldUnchanged(lines: readonly DiffLine[], contextLines: number): FoldedDiffLine[] {
   const near = new Array<boolean>(lines.length).fill(false);
   for (const [index, line] of lines.entries())
     if (line.kind !== 'same') near.fill(true, Math.max(0, index - contextLines), index + contextLines + 1);
-  const out: Folded[] = [];
-  let hidden = 0;
+  const out: FoldedDiffLine[] = [];
+  let hiddenCount = 0;
   for (const [index, line] of lines.entries()) {
     if (near[index] !== true) {
-      hidden += 1;
+      hiddenCount += 1;
       continue;
     }
-    if (hidden > 0) out.push({ kind: 'folded', lines: hidden });
-    hidden = 0;
+    if (hiddenCount > 0) out.push({ kind: 'folded', lines: hiddenCount });
+    hiddenCount = 0;
     out.push(line);
   }
-  if (hidden > 0) out.push({ kind: 'folded', lines: hidden });
+  if (hiddenCount > 0) out.push({ kind: 'folded', lines: hiddenCount });
   return out;
 }

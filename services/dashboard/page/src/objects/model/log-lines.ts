@@ -44,7 +44,7 @@ export class LogLines {
   }
 
   /** The number of dropped lines. */
-  get dropped(): number {
+  get droppedCount(): number {
     return this.#totalCount - this.#lines.length;
   }
 

@@ -56,8 +56,8 @@ const foreignNodesMax = 8;
 
 /** Returns the real nodes whose kubelet is not run by kubelab, such as a node that joined with kubeadm. */
 export function foreignNodesOf(nodes: readonly NodeCard[], components: readonly string[]): string[] {
-  const foreign = nodes.filter(({ name, labels }) => labels.type !== 'hollow' && !components.includes(name));
-  return foreign.length > foreignNodesMax ? [] : foreign.map(({ name }) => name).sort();
+  const externalNodes = nodes.filter(({ name, labels }) => labels.type !== 'hollow' && !components.includes(name));
+  return externalNodes.length > foreignNodesMax ? [] : externalNodes.map(({ name }) => name).sort();
 }
 
 export function zoneOf({ labels }: NodeCard): string | undefined {

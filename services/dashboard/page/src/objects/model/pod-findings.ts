@@ -28,7 +28,7 @@ const exitMeanings: Readonly<Record<number, string>> = {
 const probeEventsMax = 3;
 
 /** Explains a pod's state, the most severe finding first. `events` are the pod's Events, latest first. */
-export function findingsOf(pod: Pod, events: readonly PodEvent[]): Finding[] {
+export function diagnosePod(pod: Pod, events: readonly PodEvent[]): Finding[] {
   const containers = containerStatusesOf(pod);
   const isReady = conditionOf(pod, 'Ready')?.status === 'True';
   const hasProblem = !isReady || containers.some(({ restartCount }) => restartCount > 0);

@@ -69,8 +69,8 @@ function workloadOf({ metadata }: Pod): string {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
   // A mirror pod is owned by its Node, which is not a workload.
   if (owner === undefined || owner.kind === 'Node') return metadata.name;
-  const hash = `-${metadata.labels?.['pod-template-hash']}`;
-  return owner.name.endsWith(hash) ? owner.name.slice(0, -hash.length) : owner.name;
+  const hashSuffix = `-${metadata.labels?.['pod-template-hash']}`;
+  return owner.name.endsWith(hashSuffix) ? owner.name.slice(0, -hashSuffix.length) : owner.name;
 }
 
 const failureReasons = /BackOff|Err|Error|OOM|Evicted|Invalid|Failed|NodeLost|DeadlineExceeded|Unexpected/;

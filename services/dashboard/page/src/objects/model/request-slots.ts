@@ -3,21 +3,21 @@
  * because each displayed object list has only one request at a time.
  */
 export class RequestSlots {
-  #free: number;
+  #freeSlots: number;
   readonly #waiters: (() => void)[] = [];
 
   constructor(count: number) {
-    this.#free = count;
+    this.#freeSlots = count;
   }
 
   async run<T>(request: () => Promise<T>): Promise<T> {
-    if (this.#free > 0) this.#free -= 1;
+    if (this.#freeSlots > 0) this.#freeSlots -= 1;
     else await new Promise<void>((resolve) => this.#waiters.push(resolve));
     try {
       return await request();
     } finally {
       const wakeNext = this.#waiters.shift();
-      if (wakeNext === undefined) this.#free += 1;
+      if (wakeNext === undefined) this.#freeSlots += 1;
       else wakeNext();
     }
   }

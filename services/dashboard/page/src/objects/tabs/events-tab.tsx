@@ -31,7 +31,7 @@ export function useEvents(object: JsonObject) {
         : '/api/v1/events',
     include: 'Object' as const,
     fieldSelector: `involvedObject.uid=${uid}`,
-    project: (row: RawRow) => eventLine(row.object),
+    project: (row: RawRow) => toEventLine(row.object),
   }));
   // `version` is never negative. Reading it subscribes the component to the feed's changes.
   const lines = feed === undefined || feed.version.value < 0 ? [] : feed.items.items();
@@ -47,8 +47,8 @@ export function EventsTab({ object }: { readonly object: JsonObject }) {
   const liveKeys = new Set(live.map(({ key }) => key));
   // An Event that the API does not list counts as expired only if the list is up to date.
   const isExpired = state.kind === 'live';
-  const earlier = recorded.lines.flatMap((line) => (liveKeys.has(line.key) ? [] : [{ ...line, isExpired }]));
-  const lines = [...live, ...earlier].sort((a, b) => b.lastMs - a.lastMs);
+  const historyOnlyEvents = recorded.lines.flatMap((line) => (liveKeys.has(line.key) ? [] : [{ ...line, isExpired }]));
+  const lines = [...live, ...historyOnlyEvents].sort((a, b) => b.lastMs - a.lastMs);
   if (state.kind === 'broken' && lines.length === 0) return <ErrorNotice error={state.error} subject="Events" />;
   if (lines.length === 0)
     return (
@@ -115,7 +115,7 @@ function useRecordedEvents(uid: string, namespace: unknown, liveCount: number) {
     queryHistory<EventList>('events', { uid, namespace }, unmounted.signal).then(
       ({ events, hasOlder }) =>
         setRecorded({
-          lines: events.map(({ event }) => eventLine(event)),
+          lines: events.map(({ event }) => toEventLine(event)),
           note: hasOlder ? 'Older Events are not shown.' : '',
         }),
       (failure: unknown) => {
@@ -129,7 +129,7 @@ function useRecordedEvents(uid: string, namespace: unknown, liveCount: number) {
   return recorded;
 }
 
-function eventLine(object: JsonObject): EventLine {
+function toEventLine(object: JsonObject): EventLine {
   const metadata = isObject(object.metadata) ? object.metadata : {};
   const series = isObject(object.series) ? object.series : {};
   const source = isObject(object.source) ? object.source : {};

@@ -32,9 +32,9 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
   const [search, setSearch] = useState('');
   const { log, error, state } = useLog(pod, { container, previous, follow: follow && !previous, timestamps });
   const lines = log.lines();
-  const hits = useMemo(() => findLines(lines, search), [lines, search]);
-  const [hit, setHit] = useState(0);
-  const matchIndex = Math.min(hit, Math.max(0, hits.length - 1));
+  const matchingLines = useMemo(() => findLines(lines, search), [lines, search]);
+  const [selectedMatch, setHit] = useState(0);
+  const matchIndex = Math.min(selectedMatch, Math.max(0, matchingLines.length - 1));
   return (
     <div class="o-logs">
       <div class="o-bar">
@@ -62,16 +62,16 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
               setHit(0);
             }}
             onKeyDown={(event) => {
-              if (event.key !== 'Enter' || hits.length === 0) return;
-              setHit((matchIndex + (event.shiftKey ? hits.length - 1 : 1)) % hits.length);
+              if (event.key !== 'Enter' || matchingLines.length === 0) return;
+              setHit((matchIndex + (event.shiftKey ? matchingLines.length - 1 : 1)) % matchingLines.length);
             }}
           />
         </label>
         <span class="muted number" role="status">
           {search === ''
             ? pluralize(lines.length, 'line')
-            : `${hits.length === 0 ? 0 : matchIndex + 1} of ${hits.length}`}
-          {log.dropped > 0 ? `, ${log.dropped} older ones dropped` : ''}
+            : `${matchingLines.length === 0 ? 0 : matchIndex + 1} of ${matchingLines.length}`}
+          {log.droppedCount > 0 ? `, ${log.droppedCount} older ones dropped` : ''}
         </span>
       </div>
       {error === undefined ? null : <LogError error={error} previous={previous} />}
@@ -85,8 +85,8 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
         <Lines
           log={log}
           search={search}
-          hits={hits}
-          currentMatchLine={search === '' ? undefined : hits[matchIndex]}
+          matchingLines={matchingLines}
+          currentMatchLine={search === '' ? undefined : matchingLines[matchIndex]}
           follow={follow}
         />
       )}
@@ -129,10 +129,10 @@ function useLog(pod: JsonObject, options: LogOptions) {
   useEffect(() => {
     const unmounted = new AbortController();
     let cancelReconnect = () => {};
-    const draw = () => {
+    const rerender = () => {
       if (!unmounted.signal.aborted) setVersion((version) => version + 1);
     };
-    const scheduleDraw = () => scheduleRender(draw);
+    const scheduleDraw = () => scheduleRender(rerender);
     const lines = new LogLines(linesMax, options.timestamps);
     const streamLog = async (): Promise<void> => {
       const { container, previous, follow } = options;
@@ -180,7 +180,7 @@ async function readInto(response: Response, log: LogLines, scheduleDraw: () => v
 function Lines(props: {
   readonly log: LogLines;
   readonly search: string;
-  readonly hits: readonly number[];
+  readonly matchingLines: readonly number[];
   readonly currentMatchLine: number | undefined;
   readonly follow: boolean;
 }) {

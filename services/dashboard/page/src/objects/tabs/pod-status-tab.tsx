@@ -5,7 +5,7 @@ import { claimNamesOf } from '@kubelab/api/pod-claims';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, request } from '../../api.js';
 import { poll } from '../clock.js';
-import { containerStatusesOf, exitText, findingsOf } from '../model/pod-findings.js';
+import { containerStatusesOf, exitText, diagnosePod } from '../model/pod-findings.js';
 import { podLink } from '../places.js';
 import { EventsTable, useEvents } from './events-tab.js';
 import { PodVolumes } from './pod-volumes.js';
@@ -20,7 +20,7 @@ export function PodStatusTab({ object }: { readonly object: JsonObject }) {
   const pod = object as Pod;
   const { namespace = '', name } = pod.metadata;
   const { lines: events, state } = useEvents(object);
-  const findings = findingsOf(pod, events);
+  const findings = diagnosePod(pod, events);
   const containers = containerStatusesOf(pod);
   const affectedName = findings.find(({ container }) => container !== undefined)?.container;
   const logContainer =

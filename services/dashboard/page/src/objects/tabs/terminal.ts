@@ -30,8 +30,8 @@ export function openTerminal(
     screenReaderMode: true,
     theme: themeNow(),
   });
-  const fit = new FitAddon();
-  terminal.loadAddon(fit);
+  const fitAddon = new FitAddon();
+  terminal.loadAddon(fitAddon);
   const styles = withConstructedStyles(() => terminal.open(element));
   const { podPath, container, command } = options;
   let isClosed = false;
@@ -51,9 +51,9 @@ export function openTerminal(
   terminal.onData((text) => session.write(text));
   terminal.onResize(({ cols, rows }) => session.resize(cols, rows));
   allowKeyboardExit(terminal);
-  const observer = new ResizeObserver(() => fit.fit());
+  const observer = new ResizeObserver(() => fitAddon.fit());
   observer.observe(element);
-  fit.fit();
+  fitAddon.fit();
   terminal.focus();
   return {
     setTheme: () => {
@@ -74,11 +74,11 @@ export function openTerminal(
  * users without a mouse can leave it.
  */
 function allowKeyboardExit(terminal: Terminal): void {
-  let escaped = false;
+  let wasEscapePressed = false;
   terminal.attachCustomKeyEventHandler((event) => {
     if (event.type !== 'keydown') return true;
-    const isOut = escaped && event.key === 'Tab';
-    escaped = event.key === 'Escape' || (escaped && event.key === 'Shift');
+    const isOut = wasEscapePressed && event.key === 'Tab';
+    wasEscapePressed = event.key === 'Escape' || (wasEscapePressed && event.key === 'Shift');
     return !isOut;
   });
 }

@@ -23,9 +23,9 @@ interface Edit {
 export function YamlTab(props: {
   readonly objectRef: ObjectRef;
   readonly object: JsonObject;
-  readonly deleted: boolean;
+  readonly isDeleted: boolean;
 }) {
-  const { objectRef, object, deleted } = props;
+  const { objectRef, object, isDeleted } = props;
   const [showsManagedFields, setShowsManagedFields] = useState(false);
   const [edit, setEdit] = useState<Edit | undefined>(undefined);
   const [appliedTraceId, setApplied] = useState<string | undefined>(undefined);
@@ -52,7 +52,7 @@ export function YamlTab(props: {
     <>
       <div class="o-bar">
         {objectRef.kind.verbs.includes('update') ? (
-          <button type="button" class="button" disabled={deleted} onClick={startEditing}>
+          <button type="button" class="button" disabled={isDeleted} onClick={startEditing}>
             Edit
           </button>
         ) : null}

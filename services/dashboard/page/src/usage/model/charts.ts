@@ -18,7 +18,7 @@ export interface Line {
 }
 
 export interface Chart {
-  readonly figure: MetricName;
+  readonly metric: MetricName;
   readonly lines: readonly Line[];
 }
 
@@ -41,14 +41,14 @@ export function buildCharts(
   { scope, by }: Pick<UsageViewState, 'scope' | 'by'>,
 ): Chart[] {
   const labels = labelsOf(response);
-  return metricNames.flatMap((figure) => {
+  return metricNames.flatMap((metric) => {
     const lines = response.series.flatMap(({ curves }, series): Line[] => {
-      const values = curves[figure];
+      const values = curves[metric];
       return values === undefined ? [] : [{ series, label: labels[series] ?? '', values }];
     });
     // A chart of the pod count is useless when each series is a single pod.
-    const countsSinglePods = figure === 'pods' && scope === 'pods' && by === 'pod';
-    return lines.length === 0 || countsSinglePods ? [] : [{ figure, lines }];
+    const countsSinglePods = metric === 'pods' && scope === 'pods' && by === 'pod';
+    return lines.length === 0 || countsSinglePods ? [] : [{ metric, lines }];
   });
 }
 
@@ -66,8 +66,8 @@ export function valuesAt({ lines }: Chart, point: number): { readonly line: Line
  * drawn as dots.
  */
 export function isolatedPoints(values: readonly (number | null)[]): number[] {
-  const has = (point: number) => typeof values[point] === 'number';
-  return [...values.keys()].filter((point) => has(point) && !has(point - 1) && !has(point + 1));
+  const hasValue = (point: number) => typeof values[point] === 'number';
+  return [...values.keys()].filter((point) => hasValue(point) && !hasValue(point - 1) && !hasValue(point + 1));
 }
 
 /** Returns the marks within the period. An incident's mark extends until the cluster has recovered. */
@@ -97,7 +97,7 @@ export function marksOf(
   );
 }
 
-const digits = (value: number) => String(Number(value.toPrecision(3)));
+const formatThreeDigits = (value: number) => String(Number(value.toPrecision(3)));
 
 function formatBytes(value: number): string {
   const unitNames = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
@@ -105,19 +105,19 @@ function formatBytes(value: number): string {
     0,
     unitNames.findLastIndex((_, index) => Math.abs(value) >= 1_024 ** index),
   );
-  return `${digits(value / 1_024 ** power)} ${unitNames[power]}`;
+  return `${formatThreeDigits(value / 1_024 ** power)} ${unitNames[power]}`;
 }
 
-const formats: Readonly<Record<Unit, (value: number) => string>> = {
+const formatterByUnit: Readonly<Record<Unit, (value: number) => string>> = {
   // As in Kubernetes, `m` is a thousandth of a core.
-  cores: (value) => (Math.abs(value) >= 1 || value === 0 ? digits(value) : `${digits(value * 1_000)}m`),
+  cores: (value) => (Math.abs(value) >= 1 || value === 0 ? formatThreeDigits(value) : `${formatThreeDigits(value * 1_000)}m`),
   bytes: formatBytes,
   bytesPerSecond: (value) => `${formatBytes(value)}/s`,
-  seconds: (value) => (value >= 1 ? `${digits(value)} s` : `${digits(value * 1_000)} ms`),
-  perSecond: (value) => `${digits(value)}/s`,
-  count: (value) => (value >= 100 ? String(Math.round(value)) : digits(value)),
+  seconds: (value) => (value >= 1 ? `${formatThreeDigits(value)} s` : `${formatThreeDigits(value * 1_000)} ms`),
+  perSecond: (value) => `${formatThreeDigits(value)}/s`,
+  count: (value) => (value >= 100 ? String(Math.round(value)) : formatThreeDigits(value)),
 };
 
 export function valueText(unit: Unit, value: number): string {
-  return formats[unit](value);
+  return formatterByUnit[unit](value);
 }

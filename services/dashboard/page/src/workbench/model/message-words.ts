@@ -55,16 +55,16 @@ function describeReplication({
   raft,
 }: PendingMessage): readonly [string, string] | undefined {
   if (raft === undefined) return undefined;
-  const { term, rejected = false, entries = 0 } = raft;
+  const { term, rejected = false, entries: entryCount = 0 } = raft;
   switch (kind) {
     case 'AppendEntries':
-      return entries === 0
+      return entryCount === 0
         ? [
             `The leader ${from} compares its log with that of ${to}.`,
             'The leader looks for the last entry that both logs share.',
           ]
         : [
-            `The leader ${from} sends ${to} ${entries === 1 ? 'an entry' : `${entries} entries`} of its log.`,
+            `The leader ${from} sends ${to} ${entryCount === 1 ? 'an entry' : `${entryCount} entries`} of its log.`,
             'Every write is a log entry. A new leader begins its term with an empty entry.',
           ];
     case 'AppendEntriesReply':

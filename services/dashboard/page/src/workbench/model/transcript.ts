@@ -40,10 +40,10 @@ function appendOutput(output: readonly Output[], { stream, text }: Output): Outp
     lastChunk?.stream === stream
       ? output.with(-1, { stream, text: lastChunk.text + text })
       : [...output, { stream, text }];
-  let excess = chunks.reduce((sum, part) => sum + part.text.length, 0) - outputLengthMax;
+  let excessLength = chunks.reduce((sum, part) => sum + part.text.length, 0) - outputLengthMax;
   return chunks.flatMap((part) => {
-    const retainedText = part.text.slice(Math.max(0, excess));
-    excess -= part.text.length;
+    const retainedText = part.text.slice(Math.max(0, excessLength));
+    excessLength -= part.text.length;
     return retainedText === '' ? [] : [{ stream: part.stream, text: retainedText }];
   });
 }

@@ -19,10 +19,10 @@ async function readNumber(read: ReadCgroupFile, file: string): Promise<number | 
 
 /** Reads the files that cAdvisor reads (the kernel's admin-guide/cgroup-v1 and cgroup-v2). */
 export function readCgroupDetails(version: 1 | 2, read: ReadCgroupFile): Promise<ContainerDetails> {
-  return version === 1 ? detailsOfV1(read) : detailsOfV2(read);
+  return version === 1 ? readV1Details(read) : readV2Details(read);
 }
 
-async function detailsOfV1(read: ReadCgroupFile): Promise<ContainerDetails> {
+async function readV1Details(read: ReadCgroupFile): Promise<ContainerDetails> {
   const ticks = await readKeyValues(read, 'cpuacct.stat');
   const cpuStatOf = await readKeyValues(read, 'cpu.stat');
   const memoryStatOf = await readKeyValues(read, 'memory.stat');
@@ -45,10 +45,10 @@ async function detailsOfV1(read: ReadCgroupFile): Promise<ContainerDetails> {
   };
 }
 
-async function detailsOfV2(read: ReadCgroupFile): Promise<ContainerDetails> {
+async function readV2Details(read: ReadCgroupFile): Promise<ContainerDetails> {
   const cpuStatOf = await readKeyValues(read, 'cpu.stat');
   const memoryStatOf = await readKeyValues(read, 'memory.stat');
-  const events = await readKeyValues(read, 'memory.events');
+  const eventCountOf = await readKeyValues(read, 'memory.events');
   return {
     userSeconds: cpuStatOf('user_usec', 1e6),
     systemSeconds: cpuStatOf('system_usec', 1e6),
@@ -61,8 +61,8 @@ async function detailsOfV2(read: ReadCgroupFile): Promise<ContainerDetails> {
     cacheBytes: memoryStatOf('file'),
     mappedFileBytes: memoryStatOf('file_mapped'),
     swapBytes: await readNumber(read, 'memory.swap.current'),
-    limitHits: events('max'),
-    oomKills: events('oom_kill'),
+    limitHits: eventCountOf('max'),
+    oomKills: eventCountOf('oom_kill'),
     pageFaults: memoryStatOf('pgfault'),
     majorPageFaults: memoryStatOf('pgmajfault'),
   };

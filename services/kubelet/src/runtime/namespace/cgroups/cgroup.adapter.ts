@@ -185,7 +185,7 @@ export class Cgroups {
     return { cpuNanoSeconds, memoryBytes, processes };
   }
 
-  details(pod: string, container: string): Promise<ContainerDetails> {
+  readDetails(pod: string, container: string): Promise<ContainerDetails> {
     return readCgroupDetails(this.version, (file) => this.#read(pod, container, file));
   }
 

@@ -40,7 +40,7 @@ export async function readCgroupStats(
         writtenBytes,
         memoryLimitBytes: memoryLimitInBytes,
         ...(cgroups.withoutCpu === undefined ? cpuLimits : {}),
-        ...(await cgroups.details(podSandboxId, cgroupName)),
+        ...(await cgroups.readDetails(podSandboxId, cgroupName)),
       };
       return { ...stats, details };
     }),

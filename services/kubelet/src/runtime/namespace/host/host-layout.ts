@@ -2,7 +2,7 @@ import type { World } from '@kubelab/world';
 import { isWithin, type MountEntry, mountTable } from '../../../machine/mount-table.adapter.js';
 import { isInUserNamespace } from '../../../machine/user-ids.adapter.js';
 import { runScriptFile } from '../shell.js';
-import { entriesOf, type FolderEntry } from './host.adapter.js';
+import { listFolderEntries, type FolderEntry } from './host.adapter.js';
 import type { Launcher } from './launcher.js';
 
 /**
@@ -41,7 +41,7 @@ export interface HostLayout {
  * containers' layers. `extraFolders` are further folders that containers need: the catalogue of images,
  * Node.js.
  */
-export async function hostLayout(
+export async function inspectHostLayout(
   world: World,
   options: { readonly launcher: Launcher; readonly scratch: string; readonly extraFolders: readonly string[] },
 ): Promise<HostLayout> {
@@ -51,14 +51,14 @@ export async function hostLayout(
     // Skip the rest of /usr: it takes seconds to search, and contains only public files from packages.
     privateFiles(world, { configuration: '/etc', programs: ['/opt', '/usr/local'], needed: extraFolders }),
     mountTable(),
-    entriesOf('/'),
+    listFolderEntries('/'),
   ]);
-  const entries = top.filter(({ path }) => sharedFolders.includes(path));
+  const sharedEntries = top.filter(({ path }) => sharedFolders.includes(path));
   const parts = await Promise.all(
-    entries.map((entry) => partsOf(entry, mounts, overlayOptions !== undefined)),
+    sharedEntries.map((entry) => partsOf(entry, mounts, overlayOptions !== undefined)),
   );
   const outside = extraFolders
-    .filter((path) => !entries.some((entry) => isWithin(path, entry.path)))
+    .filter((path) => !sharedEntries.some((entry) => isWithin(path, entry.path)))
     .map((path): HostPart => ({ path, exposure: 'readOnly', target: '' }));
   return { overlayOptions, secret, parts: [...parts.flat(), ...outside] };
 }
@@ -82,7 +82,7 @@ async function partsOf(
     return singlePart(hasOverlay && (nestedMounts.length === 0 || !isInUserNamespace()) ? 'overlay' : 'copy');
   if (!hasOverlay || type !== 'folder') return singlePart('readOnly');
   if (nestedMounts.length === 0) return singlePart('overlay');
-  return (await entriesOf(path)).map((child) => {
+  return (await listFolderEntries(path)).map((child) => {
     const isPlain =
       child.type === 'folder' && !nestedMounts.some((mount) => isWithin(mount.path, child.path));
     return { ...child, exposure: child.type === 'link' ? 'link' : isPlain ? 'overlay' : 'readOnly' };

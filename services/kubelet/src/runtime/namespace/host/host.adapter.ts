@@ -21,7 +21,7 @@ export interface FolderEntry {
   readonly target: string;
 }
 
-export async function entriesOf(folder: string): Promise<FolderEntry[]> {
+export async function listFolderEntries(folder: string): Promise<FolderEntry[]> {
   const entries = await readdir(folder, { withFileTypes: true });
   return Promise.all(
     entries.map(async (entry): Promise<FolderEntry> => {
@@ -43,7 +43,7 @@ const providedDevices = [
 ];
 
 /** Returns the paths of the host devices that are not in `providedDevices`, for privileged containers. */
-export async function hostDevices(folder = '/dev'): Promise<string[]> {
+export async function listHostDevices(folder = '/dev'): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch((error) => {
     if (!['EACCES', 'ENOENT'].includes(codeOf(error))) throw error;
     return [];
@@ -51,7 +51,7 @@ export async function hostDevices(folder = '/dev'): Promise<string[]> {
   const devicesByEntry = entries.map(async (entry) => {
     const path = `${folder}/${entry.name}`;
     if (providedDevices.includes(path)) return [];
-    if (entry.isDirectory()) return hostDevices(path);
+    if (entry.isDirectory()) return listHostDevices(path);
     return entry.isBlockDevice() || entry.isCharacterDevice() ? [path] : [];
   });
   return (await Promise.all(devicesByEntry)).flat();

@@ -55,11 +55,11 @@ export class Launcher {
       `${directory}/plan`,
       stagePlan(this.architecture, { steps }, directory),
     );
-    const exited = await this.#world.processes
+    const result = await this.#world.processes
       .run({ command, args, env: {}, workingDirectory: directory, ...limits })
       .catch((cause: unknown) => {
         throw new RuntimeError(`${command} cannot run; is its disk mounted with noexec?`, { cause });
       });
-    return exited.exitCode === 0;
+    return result.exitCode === 0;
   }
 }

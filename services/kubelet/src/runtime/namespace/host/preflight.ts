@@ -42,8 +42,8 @@ export async function findProgram({ disk }: Pick<World, 'disk'>, name: string): 
  */
 export async function missingPrograms(world: Pick<World, 'disk'>): Promise<string[]> {
   if (!(await world.disk.exists('/proc/self/ns'))) return ['Linux'];
-  const lines = Object.entries(packageOf).map(async ([name, debian]) =>
-    (await findProgram(world, name)) === undefined ? [`the program ${name} (Debian: ${debian})`] : [],
+  const lines = Object.entries(packageOf).map(async ([name, debianPackage]) =>
+    (await findProgram(world, name)) === undefined ? [`the program ${name} (Debian: ${debianPackage})`] : [],
   );
   return (await Promise.all(lines)).flat();
 }

@@ -40,9 +40,9 @@ export function treeKey(layers: readonly Layer[]): EntryKey {
  */
 export async function restoreTree(world: World, tree: Tree): Promise<UnpackBudget | undefined> {
   let size: UnpackBudget | undefined;
-  await tree.cache.restore(treeKey(tree.layers), async (entry) => {
-    const saved = await readRecord<{ size: UnpackBudget; checksum: string }>(world, `${entry}/tree.json`);
-    await linkOrCopy(world, { from: `${entry}/rootfs`, to: `${tree.folder}/rootfs` });
+  await tree.cache.restore(treeKey(tree.layers), async (entryFolder) => {
+    const saved = await readRecord<{ size: UnpackBudget; checksum: string }>(world, `${entryFolder}/tree.json`);
+    await linkOrCopy(world, { from: `${entryFolder}/rootfs`, to: `${tree.folder}/rootfs` });
     if (saved === undefined || saved.checksum !== (await computeChecksum(world, tree)))
       throw new RuntimeError('its files, owners or attributes have changed');
     size = saved.size;
@@ -53,9 +53,9 @@ export async function restoreTree(world: World, tree: Tree): Promise<UnpackBudge
 /** Saves a tree to the cache. Must be called before any container can modify the files. */
 export function saveTree(world: World, tree: Tree, size: UnpackBudget): Promise<void> {
   const sizeBytes = size.bytes + size.entries * entryOverheadBytes;
-  return tree.cache.save(treeKey(tree.layers), sizeBytes, async (entry) => {
-    await writeRecord(world, `${entry}/tree.json`, { size, checksum: await computeChecksum(world, tree) });
-    await linkOrCopy(world, { from: `${tree.folder}/rootfs`, to: `${entry}/rootfs` });
+  return tree.cache.save(treeKey(tree.layers), sizeBytes, async (entryFolder) => {
+    await writeRecord(world, `${entryFolder}/tree.json`, { size, checksum: await computeChecksum(world, tree) });
+    await linkOrCopy(world, { from: `${tree.folder}/rootfs`, to: `${entryFolder}/rootfs` });
   });
 }
 

@@ -96,27 +96,27 @@ export class NamespaceImages {
         this.#findInCatalogue(reference),
       ]);
       // An image that was removed manually is pulled again.
-      const stored = storeEntry && (await this.#store.has(storeEntry.manifest.digest)) ? storeEntry : undefined;
+      const stored = storeEntry && (await this.#store.hasBlob(storeEntry.manifest.digest)) ? storeEntry : undefined;
       if (stored?.source !== 'file') {
         if (catalogueImage !== undefined && catalogueImage.isStandIn !== true) return catalogueImage;
         const files = await this.#layouts.find(reference);
         if (files !== undefined) return this.#toRunnableImage(files);
       }
-      return (stored && (await this.#fromStore(stored))) ?? catalogueImage;
+      return (stored && (await this.#loadFromStore(stored))) ?? catalogueImage;
     });
   }
 
   /** Returns the catalogue's image. If registries are disabled, it does not count as a stand-in. */
   async #findInCatalogue(reference: string): Promise<Image | undefined> {
-    const entry = await this.#catalogue.entry(reference);
+    const entry = await this.#catalogue.findEntry(reference);
     if (entry?.isStandIn !== true || this.#options.registries === undefined) return entry?.image;
     return { ...entry.image, isStandIn: true };
   }
 
   /** Returns undefined if blobs are missing and a pull can fetch them again. */
-  async #fromStore(stored: StoredImage): Promise<Image | undefined> {
+  async #loadFromStore(stored: StoredImage): Promise<Image | undefined> {
     try {
-      const image = await this.#toRunnableImage(await this.#filesOf(stored));
+      const image = await this.#toRunnableImage(await this.#readImageFiles(stored));
       return stored.source === 'registry' ? await withPullRecords(this.#options.world, image) : image;
     } catch (error) {
       if (stored.source === 'registry' && !(await this.#isComplete(stored))) return undefined;
@@ -126,10 +126,10 @@ export class NamespaceImages {
 
   async #isComplete({ name, manifest }: StoredImage): Promise<boolean> {
     const blobs = await blobsOf(this.#store, name, manifest);
-    return (await Promise.all(blobs.map(({ digest }) => this.#store.has(digest)))).every((has) => has);
+    return (await Promise.all(blobs.map(({ digest }) => this.#store.hasBlob(digest)))).every((has) => has);
   }
 
-  async #filesOf({ name, digest, manifest }: StoredImage): Promise<ImageFiles> {
+  async #readImageFiles({ name, digest, manifest }: StoredImage): Promise<ImageFiles> {
     const store = this.#store;
     const [configBlob, ...blobs] = await blobsOf(store, name, manifest);
     const config = configBlob === undefined ? {} : await store.json<ImageConfig>(configBlob.digest);
@@ -276,7 +276,7 @@ export class NamespaceImages {
   /** Returns no layers if the image's files are damaged or missing. */
   async #layersOf(image: StoredImage): Promise<readonly Layer[]> {
     try {
-      return (await this.#filesOf(image)).layers;
+      return (await this.#readImageFiles(image)).layers;
     } catch (error) {
       if (error instanceof RegistryError) return [];
       throw error;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { crc32 } from 'node:zlib';
-import { decompressed, isCompressed, releaseBuffers, TarError } from '@kubelab/registry';
+import { decompress, isCompressed, releaseBuffers, TarError } from '@kubelab/registry';
 
 export interface Layer {
   readonly blobPath: string;
@@ -49,7 +49,7 @@ export async function* verifiedArchive(layer: Layer): AsyncGenerator<Buffer> {
       yield chunk;
     }
   }
-  for await (const chunk of decompressed(readBlob())) {
+  for await (const chunk of decompress(readBlob())) {
     for (let offset = 0; offset < chunk.length; offset += pieceBytes) {
       const piece = chunk.subarray(offset, offset + pieceBytes);
       archiveHash?.update(piece);

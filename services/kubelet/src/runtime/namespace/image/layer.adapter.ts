@@ -68,7 +68,7 @@ export async function applyLayer(
     const entries = readCheckedEntries(layer, options.budget);
     if ((await readdir(root)).length > 0) return await extractOverLowerLayers(target, entries);
     await chmod(root, 0o755); // The default, unless the layer has an entry for its root.
-    await extract(target, filteredArchive(entries));
+    await extract(target, filterArchive(entries));
   } catch (error) {
     if (error instanceof TarError) throw new RuntimeError(`layer ${layer.digest}: ${error.message}`);
     const { code } = propertiesOf(error);
@@ -111,7 +111,7 @@ async function extractOverLowerLayers(target: ExtractTarget, entries: Entries): 
   const path = `${target.root}.layer`;
   try {
     await pipeline(
-      filteredArchive(removingReplaced()),
+      filterArchive(removingReplaced()),
       createWriteStream(path, { highWaterMark: 1024 * 1024 }),
     );
     const file = await open(path);
@@ -125,7 +125,7 @@ async function extractOverLowerLayers(target: ExtractTarget, entries: Entries): 
 class LowerLayers {
   readonly #root: string;
   /** Caches the last folder, because entries of one folder follow each other. */
-  #folder: { readonly path: string; readonly hostPath: Buffer | undefined } | undefined;
+  #cachedFolder: { readonly path: string; readonly hostPath: Buffer | undefined } | undefined;
   /** The last folder that the lower layers lack, with a final slash. Its entries replace nothing. */
   #newFolder: string | undefined;
 
@@ -142,7 +142,7 @@ class LowerLayers {
     const folder = path.slice(0, Math.max(0, path.length - name.length - 1));
     if (name === '') return; // The root itself.
     if (this.#newFolder && path.startsWith(this.#newFolder) && !name.startsWith(whiteoutPrefix)) return;
-    const hostFolder = await this.#find(folder);
+    const hostFolder = await this.#resolveFolder(folder);
     if (hostFolder === undefined) throw new TarError(`${quoteTarName(folder)} is behind a cycle of symbolic links`);
     if (name === opaqueWhiteout) {
       for (const child of await readdir(hostFolder, 'buffer').catch(ignoreMissing)) await this.#remove(hostFolder, child);
@@ -162,15 +162,15 @@ class LowerLayers {
     if (!stays) await this.#remove(hostFolder, nameBytes);
   }
 
-  async #find(folder: string): Promise<Buffer | undefined> {
-    if (this.#folder?.path !== folder)
-      this.#folder = { path: folder, hostPath: await pathWithin(this.#root, folder) };
-    return this.#folder.hostPath;
+  async #resolveFolder(folder: string): Promise<Buffer | undefined> {
+    if (this.#cachedFolder?.path !== folder)
+      this.#cachedFolder = { path: folder, hostPath: await pathWithin(this.#root, folder) };
+    return this.#cachedFolder.hostPath;
   }
 
   async #remove(folder: Buffer, name: Buffer): Promise<void> {
     await rm(join(folder, name), { recursive: true, force: true }).catch(ignoreMissing);
-    this.#folder = undefined;
+    this.#cachedFolder = undefined;
     this.#newFolder = undefined;
   }
 }
@@ -186,12 +186,12 @@ function ignoreMissing(error: unknown): [] {
  * Leaves out whiteouts, and device nodes together with their hard links: containers get their devices from
  * the runtime.
  */
-async function* filteredArchive(entries: Entries): AsyncGenerator<Buffer> {
-  const devices = new Set<string>();
+async function* filterArchive(entries: Entries): AsyncGenerator<Buffer> {
+  const devicePaths = new Set<string>();
   const shouldExtract = ({ path, type, target }: TarEntry) => {
-    if (type === 'device' || (type === 'link' && devices.has(target))) devices.add(path);
-    else devices.delete(path);
-    return !devices.has(path) && !path.slice(path.lastIndexOf('/') + 1).startsWith(whiteoutPrefix);
+    if (type === 'device' || (type === 'link' && devicePaths.has(target))) devicePaths.add(path);
+    else devicePaths.delete(path);
+    return !devicePaths.has(path) && !path.slice(path.lastIndexOf('/') + 1).startsWith(whiteoutPrefix);
   };
   let includesCurrentEntry = false;
   let batchedChunks: Buffer[] = [];
@@ -225,9 +225,9 @@ async function extract(
     env: { PATH: systemPath, LC_ALL: 'C' },
     stdio: [typeof archive === 'number' ? archive : 'pipe', 'ignore', 'pipe'],
   });
-  let errors = '';
+  let stderrText = '';
   child.stderr?.on('data', (chunk: Buffer) => {
-    errors = `${errors}${chunk.toString('utf8')}`.slice(0, errorBytesMax);
+    stderrText = `${stderrText}${chunk.toString('utf8')}`.slice(0, errorBytesMax);
   });
   const exited = new Promise<number | string | null>((resolve, reject) => {
     child.once('error', reject);
@@ -235,22 +235,22 @@ async function extract(
   });
   const writingInput =
     typeof archive === 'number' ? undefined : child.stdin && pipeline(archive, child.stdin);
-  const [inputResult, exit] = await Promise.allSettled([writingInput, exited]);
+  const [inputResult, exitResult] = await Promise.allSettled([writingInput, exited]);
   await rmdir(`${root}${toolsMountPoint}`);
-  if (exit.status === 'rejected') throw exit.reason;
+  if (exitResult.status === 'rejected') throw exitResult.reason;
   // If `tar` exits early, report its message. If the input failed first, report that: `tar` only sees a
   // truncated archive.
   if (inputResult.status === 'rejected' && !earlyCloseCodes.has(codeOf(inputResult.reason)))
     throw inputResult.reason;
-  if (exit.value !== 0) throw toTarError(digest, errors.trim() || `tar: ${exit.value}`);
+  if (exitResult.value !== 0) throw toTarError(digest, stderrText.trim() || `tar: ${exitResult.value}`);
   if (inputResult.status === 'rejected') throw inputResult.reason;
 }
 
 /** Explains `tar`'s errors. The kernel returns EINVAL for an owner that the user namespace lacks. */
-export function toTarError(digest: string, errors: string): RuntimeError {
+export function toTarError(digest: string, stderrText: string): RuntimeError {
   const [, path, user, group] =
-    /tar: (.*): Cannot change ownership to uid (\d+), gid (\d+): Invalid argument$/m.exec(errors) ?? [];
-  if (path === undefined) return new RuntimeError(`layer ${digest}: ${errors}`);
+    /tar: (.*): Cannot change ownership to uid (\d+), gid (\d+): Invalid argument$/m.exec(stderrText) ?? [];
+  if (path === undefined) return new RuntimeError(`layer ${digest}: ${stderrText}`);
   const needed = Math.max(Number(user), Number(group));
   return new MissingIdsError(
     `layer ${digest}: ${path} belongs to ${user}:${group}, but this cluster has only the ids 0 to ${userIdCount() - 1}; ` +

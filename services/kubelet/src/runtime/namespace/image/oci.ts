@@ -112,10 +112,10 @@ export class OciLayouts {
     if (chosenDescriptor === undefined) return undefined;
     if (!isIndex(chosenDescriptor)) return { layout, manifest: await this.#readBlob<Manifest>(layout, chosenDescriptor.digest) };
     const { manifests = [] } = await this.#readBlob<ImageIndex>(layout, chosenDescriptor.digest);
-    const forPlatform = manifests.find(
+    const platformDescriptor = manifests.find(
       ({ platform }) => platform?.os === 'linux' && platform.architecture === this.#architecture,
     );
-    return forPlatform && { layout, manifest: await this.#readBlob<Manifest>(layout, forPlatform.digest) };
+    return platformDescriptor && { layout, manifest: await this.#readBlob<Manifest>(layout, platformDescriptor.digest) };
   }
 
   /** A digest may refer to the manifest of one platform in a multi-platform image. */

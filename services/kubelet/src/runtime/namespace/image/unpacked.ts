@@ -133,7 +133,7 @@ export class UnpackedImages {
   #createTree(folder: string, fill: (partial: string) => Promise<UnpackedFile | undefined>): Promise<void> {
     const { disk } = this.#world;
     const partial = `${folder}.new`;
-    return this.#store.exclusively(lockNameOf(folder), async () => {
+    return this.#store.withLock(lockNameOf(folder), async () => {
       if (await disk.exists(folder)) return;
       await disk.remove(partial); // Left over if a kubelet exited while it unpacked the image.
       // Keep the folder private: images may contain setuid programs, which run as root for any user of the
@@ -186,7 +186,7 @@ export class UnpackedImages {
     const path = `${folder}/users/${name}`;
     // Compare the content, because after a power cut the file may exist but be empty.
     if ((await readText(this.#world, path)) === containerDirectory) return;
-    await this.#store.exclusively(lockNameOf(folder), async () => {
+    await this.#store.withLock(lockNameOf(folder), async () => {
       if (!(await this.#world.disk.exists(root))) throw new RuntimeError('the image was removed');
       // Write, then rename. A full disk could leave an empty file, which would not protect the image from
       // removal.
@@ -233,11 +233,11 @@ export class UnpackedImages {
       if (id.endsWith('.old')) await disk.remove(folder);
       // Left over if a kubelet exited while it unpacked the image. A kubelet that is still unpacking holds
       // the lock.
-      if (id.endsWith('.new')) await this.#store.exclusively(lockNameOf(folder), () => disk.remove(folder));
+      if (id.endsWith('.new')) await this.#store.withLock(lockNameOf(folder), () => disk.remove(folder));
       if (id.includes('.') || needed.has(id)) continue;
       const { layout } = (await readRecord<UnpackedFile>(this.#world, `${folder}/image.json`)) ?? {};
       if (!layouts && layout !== undefined && (await disk.exists(layout))) continue;
-      const isRemoved = await this.#store.exclusively(lockNameOf(folder), async () => {
+      const isRemoved = await this.#store.withLock(lockNameOf(folder), async () => {
         if (await this.#isUsed(folder)) return false;
         await disk.rename(folder, `${folder}.old`);
         return true;

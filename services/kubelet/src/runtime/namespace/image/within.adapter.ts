@@ -55,7 +55,7 @@ export async function resolvedWithin(root: string, path: string): Promise<string
 }
 
 /** Like `resolvedWithin`, but returns undefined if the image has no folder there. */
-export async function folderWithin(root: string, path: string): Promise<string | undefined> {
+export async function resolveFolderInRoot(root: string, path: string): Promise<string | undefined> {
   const resolved = await resolvedWithin(root, path);
   const stats = await lstat(`${root}${resolved}`).catch((error) => {
     if (!isMissing(error)) throw error;

@@ -85,14 +85,14 @@ export async function masquerade(world: World, network: PodNetwork): Promise<str
 export async function removePodNetwork(world: World, network: PodNetwork): Promise<void> {
   const { name, podCidr, serviceCidr } = network;
   const gateway = gatewayOf(podCidr);
-  const faults = faultNames(podCidr);
+  const faultResourceNames = faultNames(podCidr);
   const tables = [filterTableName(podCidr), serviceTableName(gateway)];
   const args = [name, gateway, podCidr, serviceCidr, routeMetricOf(podCidr), clusterCidrOf(network)];
   if (network.ipv6Cidr !== undefined) await removeIpv6(world, { name, podCidr: network.ipv6Cidr, tables });
   await runScriptFile(
     world,
     'network-down.sh',
-    [...args, nonMasqueradeCidrOf(network) ?? machinePodCidr, faults.name, faults.routeTable, ...tables],
+    [...args, nonMasqueradeCidrOf(network) ?? machinePodCidr, faultResourceNames.name, faultResourceNames.routeTable, ...tables],
     `network ${name}`,
   );
 }

@@ -10,7 +10,7 @@ const relayPath = fileURLToPath(new URL('../../../../../assets/relay.cjs', impor
  * Connects to a pod's port for `kubectl port-forward`. Tries the pod IP first. For servers that listen only
  * on loopback, a relay process in the pod's network namespace copies the data.
  */
-export async function forwardTo(
+export async function connectToPodPort(
   world: World,
   options: { readonly nodePath: string; readonly ip: string; readonly pid: number; readonly port: number },
 ): Promise<TcpStreams> {
@@ -44,8 +44,8 @@ export async function forwardTo(
     }
     // The relay exits with an error at once if the connection breaks. After a clean close, it keeps running
     // until the other direction closes, so wait only briefly.
-    const exit = await Promise.race([relay.exited, world.timers.sleep(relayExitWaitMs)]);
-    if (exit !== undefined && exit.exitCode !== 0)
+    const relayExit = await Promise.race([relay.exited, world.timers.sleep(relayExitWaitMs)]);
+    if (relayExit !== undefined && relayExit.exitCode !== 0)
       throw new RuntimeError(`connection to localhost:${port} inside the pod broke`);
   };
   return {
